@@ -78,7 +78,7 @@ func (b *Broker) coordinatorOptions() coordinator.Options {
 			CommitTimeout: c.OffsetCommitTimeout,
 			MaxMetadata:   cmp.Or(max(c.MaxOffsetMetadata, 0), -1), // the coordinator's 0 is its default
 		},
-		Transactions: transactionOptions(initialTransactions(b.config)),
+		Transactions: transactionOptions(b.config.Transactions),
 		Features:     allFeatures,
 		ProducerIDs:  b.producerIDs,
 		SlotChanged:  b.changes.Notify,

@@ -409,7 +409,7 @@ func TestDamageInASnapshotIsAProblemWhileTheFileIsLive(t *testing.T) {
 	playSnapshots(t, 3, nil, func(s *snapshotting) {
 		s.mustCreate("nightly", adminapi.CreateSnapshot{})
 		topic, _ := s.at.parts.Catalog.Snapshot().ByName("orders")
-		dir, err := topicdir.OpenPartition(s.at.parts.Stores.Data, topicdir.Topic{Name: "orders", ID: topic.ID}, 3)
+		dir, err := topicdir.OpenPartition(s.at.parts.Stores.Data, topicdir.Topic{Name: "orders", ID: topic.ID}, 3, 0)
 		must.Succeed(s.t, err)
 		defer dir.Close()
 		entries, err := dir.List()

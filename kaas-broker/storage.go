@@ -7,6 +7,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/limits"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/mountpoints"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -109,4 +110,11 @@ func rememberedProducers(memoryBytes int64) int {
 		return 0
 	}
 	return int(max(memoryBytes/16/400, 250_000))
+}
+
+func (o *Options) stores() stores.Options {
+	return stores.Options{
+		Config: o.Config, Memory: o.Memory, OpenVolume: o.OpenVolume, WrapFS: o.WrapFS, Logger: o.Logger, TakeOverFrom: o.TakeOverFrom,
+		MayCreateCluster: o.MayCreateCluster, Mounts: mountpoints.OfMachine(o.StateDir),
+	}
 }

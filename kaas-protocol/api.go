@@ -20,12 +20,6 @@ type API struct {
 	// unanswered (Produce, Fetch). Any other request starts only when every earlier one has been
 	// answered, as in Kafka.
 	Pipelined bool
-	// BeforeAuth admits the request on a connection that has not authenticated. Only a handler of
-	// SaslHandshake or SaslAuthenticate may set it. Such a handler replaces the server's own, so no
-	// listener may have Mechanisms then.
-	//
-	// Deprecated: Set Listener.Mechanisms, and the server answers both requests.
-	BeforeAuth bool
 	// Grace keeps the context of the FinishFunc alive for this long after the connection has ended,
 	// unless the server stops. It is for requests that change something: Kafka executes a request
 	// that it has read, whether or not the client waits for the response.

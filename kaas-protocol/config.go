@@ -81,11 +81,6 @@ type Listener struct {
 	// error closes the connection. Clients without a certificate are Anonymous, as are all clients
 	// if it is nil.
 	Principal func(certificate *x509.Certificate) (string, error)
-	// Authenticator names the principal of each new connection. It excludes Mechanisms and
-	// Principal.
-	//
-	// Deprecated: Use Mechanisms for SASL, and Principal for client certificates.
-	Authenticator Authenticator
 	// MaxConnections and ConnectionRate (per second) limit this listener, in addition to the Limits
 	// of the same names. Zero means no limit.
 	MaxConnections int

@@ -1,7 +1,6 @@
 package protocol
 
 import (
-	"cmp"
 	"container/list"
 	"crypto/tls"
 	"net"
@@ -29,10 +28,6 @@ type ConnInfo struct {
 	// Subject is the client's identity. It has no principal before authentication. Its address
 	// defaults to that of Remote.
 	Subject auth.Subject
-	// Principal is used when Subject has none.
-	//
-	// Deprecated: Set Subject.Principal.
-	Principal string
 	// ClientID is the client id until a request names another.
 	ClientID string
 	// Draining is closed when the server begins to drain. It may be nil.
@@ -65,7 +60,6 @@ type transportInfo struct {
 // NewConn returns a Conn that belongs to no socket, for tests of handlers and for calls from within
 // the process.
 func NewConn(info ConnInfo) *Conn {
-	info.Subject.Principal = cmp.Or(info.Subject.Principal, info.Principal)
 	c := &Conn{info: transportInfo{info.ID, info.Listener, info.Local, info.Remote, info.TLS, info.Draining}}
 	c.accepted = time.Now()
 	c.setSubject(info.Subject)

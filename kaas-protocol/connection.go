@@ -134,9 +134,6 @@ func (c *connection) open(ctx context.Context) error {
 	if c.saslSession != nil {
 		return nil
 	}
-	if authenticator := c.listener.config.Authenticator; authenticator != nil {
-		return c.runAuthenticator(ctx, authenticator)
-	}
 	principal, err := c.principal()
 	if err != nil {
 		return fmt.Errorf("%w: name the client certificate: %w", errAuthFailed, err)

@@ -49,16 +49,16 @@ func newGate(c Config, m *meters) *gate {
 		rows: make(map[int16]*row, len(c.APIs)+3), meters: m,
 		features: c.Features, currentFeatures: c.CurrentFeatures, zeroIsDisabled: c.APIVersionsV4 || c.Identity != nil,
 	}
-	versions := API{Key: keyAPIVersions, BeforeAuth: true, Start: g.startAPIVersions}
+	versions := API{Key: keyAPIVersions, Start: g.startAPIVersions}
 	if c.Identity != nil {
 		g.identity, versions.MaxVersion = new(*c.Identity), func() int16 { return 5 }
 	} else if c.APIVersionsV4 {
 		versions.MaxVersion = func() int16 { return 4 }
 	}
 	g.add(versions, m)
-	g.add(API{Key: keySaslHandshake, BeforeAuth: true, Start: startSASLHandshake}, m)
-	g.add(API{Key: keySaslAuthenticate, BeforeAuth: true, Start: startSASLAuthenticate}, m)
-	for _, api := range c.APIs { // last, because a program may bring its own SASL handlers
+	g.add(API{Key: keySaslHandshake, Start: startSASLHandshake}, m)
+	g.add(API{Key: keySaslAuthenticate, Start: startSASLAuthenticate}, m)
+	for _, api := range c.APIs {
 		g.add(api, m)
 	}
 	answer := *g.rows[keyAPIVersions]
@@ -101,7 +101,7 @@ func (g *gate) decode(chosen *row, header codec.RequestHeader, body []byte) (kms
 }
 
 // allowedBeforeAuth reports whether clients may send this request before authentication.
-func (r *row) allowedBeforeAuth() bool { return r.BeforeAuth }
+func (r *row) allowedBeforeAuth() bool { return r.Key == keyAPIVersions || r.isSASL() }
 
 // isSASL reports whether the request changes who the client is, and with that what it may send
 // next.

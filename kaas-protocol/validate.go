@@ -7,7 +7,6 @@ import (
 	"math"
 	"net"
 	"net/netip"
-	"slices"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec"
@@ -29,7 +28,7 @@ func (c Config) validate() error {
 	}
 	keys := make(map[int16]bool, len(c.APIs))
 	for _, api := range c.APIs {
-		problems = append(problems, api.validate(c))
+		problems = append(problems, api.validate())
 		if keys[api.Key] {
 			problems = append(problems, fmt.Errorf("API key %d has two handlers", api.Key))
 		}
@@ -53,9 +52,6 @@ func (l Listener) validate() error {
 	if l.TLS != nil && l.TLS.ClientAuth != ClientAuthNone && l.TLS.ClientCAFile == "" && l.TLS.Decoder == nil {
 		return fmt.Errorf("listener %s: client certificates need a file of authorities", l.Name)
 	}
-	if l.Authenticator != nil && (len(l.Mechanisms) > 0 || l.Principal != nil) {
-		return fmt.Errorf("listener %s: Authenticator excludes Mechanisms and Principal", l.Name)
-	}
 	names := make(map[string]bool, len(l.Mechanisms))
 	for _, mechanism := range l.Mechanisms {
 		if names[mechanism.Name()] {
@@ -66,15 +62,7 @@ func (l Listener) validate() error {
 	return nil
 }
 
-// mayReplaceSASL reports whether a program's handler may replace the server's own. The program must
-// use the deprecated way to authenticate, and no listener may need the server's handlers.
-func (c Config) mayReplaceSASL(a API) bool {
-	hasMechanisms := slices.ContainsFunc(c.Listeners, func(l Listener) bool { return len(l.Mechanisms) > 0 })
-	hasAuthenticator := slices.ContainsFunc(c.Listeners, func(l Listener) bool { return l.Authenticator != nil })
-	return !hasMechanisms && (hasAuthenticator || a.BeforeAuth)
-}
-
-func (a API) validate(c Config) error {
+func (a API) validate() error {
 	spec, known := codec.Latest().Lookup(a.Key)
 	_, inBaseline := codec.Lookup(a.Key)
 	switch {
@@ -82,12 +70,10 @@ func (a API) validate(c Config) error {
 		return fmt.Errorf("API key %d is not in the registry", a.Key)
 	case !inBaseline && a.MaxVersion == nil:
 		return fmt.Errorf("API key %d is not in the registry unless MaxVersion is set", a.Key)
-	case a.Key == keyAPIVersions, a.isSASL() && !c.mayReplaceSASL(a):
+	case a.Key == keyAPIVersions, a.isSASL():
 		return fmt.Errorf("%s is answered by the server itself", spec.Name)
 	case a.Start == nil:
 		return fmt.Errorf("%s has no handler", spec.Name)
-	case a.BeforeAuth && !a.isSASL():
-		return fmt.Errorf("%s must not be answered before authentication", spec.Name)
 	}
 	return nil
 }

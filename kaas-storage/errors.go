@@ -117,8 +117,3 @@ type MovedError = logdir.MovedError
 // VolumeFullError says why a volume refuses writes. It matches ErrStorageFull.
 // Its fields are listed at [logdir.VolumeFullError].
 type VolumeFullError = logdir.VolumeFullError
-
-// ErrMoving is ErrMoved.
-//
-// Deprecated: Use ErrMoved.
-var ErrMoving = ErrMoved

@@ -45,7 +45,6 @@ func (b *builder) build() *Config {
 	}
 	c.RemoveProtections = b.values.value(keyUnprotect).List()
 	c.SameRackReplicas = b.values.value(keySameRack).Bool()
-	c.ProducerIDExpiration = c.Transactions.ProducerExpiration
 	if c.DataDir != "" {
 		c.Mode = ModeSingle
 	}

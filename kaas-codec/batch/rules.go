@@ -28,10 +28,6 @@ type Rules struct {
 	MaxBefore, MaxAfter int64
 	// MaxDecompressed bounds the bytes that compressed records may become; 0 is [DefaultLimit].
 	MaxDecompressed int
-	// AlwaysDecompress has no effect.
-	//
-	// Deprecated: [Validate] decompresses every batch.
-	AlwaysDecompress bool
 }
 
 // DefaultMaxBytes is Kafka's default of `max.message.bytes`.

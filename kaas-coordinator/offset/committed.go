@@ -73,13 +73,6 @@ type jsonCommitted struct {
 	ImportCounter int64 `json:"import_counter"`
 }
 
-// Decode reads the latest write from the value of an offset record or of a pending one. An unknown
-// version is a *slot.VersionError. Nothing is kept of the argument.
-func Decode(kind slot.Kind, value []byte) (Committed, error) {
-	v, err := decodeValue(kind, value)
-	return v.Committed, err
-}
-
 func (j jsonCommitted) committed() Committed {
 	c := Committed{
 		Offset: j.Offset, LeaderEpoch: j.LeaderEpoch, Metadata: j.Metadata, TopicID: j.TopicID,

@@ -80,11 +80,6 @@ func (o *Offsets) AreWithinTargets(targets []Target) bool {
 	})) == 0
 }
 
-// Removal is TargetRemoval for all topic ids.
-func (o *Offsets) Removal(group string, partitions []Partition) []slot.Record {
-	return o.TargetRemoval(group, Targets(partitions, uuid.Nil))
-}
-
 // Forget makes the change of Removal for the same partitions.
 func (o *Offsets) Forget(partitions []Partition) { o.ForgetTargets(Targets(partitions, uuid.Nil)) }
 

@@ -1,7 +1,6 @@
 package topicdir
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -35,40 +34,13 @@ func PartitionPath(t Topic, partition int32, copyOf storage.Epoch) string {
 
 // OpenPartition opens the directory of a partition. It never makes one: a directory that is missing
 // was lost. copyOf is 0 for the directory that the partition was made in, and the epoch of the
-// leader that moved it for a later one; see MakeCopy. Without copyOf it is 0, which does not find a
-// partition that has moved. More than one is an error.
-func OpenPartition(v *storage.Volume, t Topic, partition int32, copyOf ...storage.Epoch) (vfs.Dir, error) {
-	if len(copyOf) > 1 {
-		return nil, fmt.Errorf("open partition %s-%d: got %d epochs, want at most one", t.Name, partition, len(copyOf))
-	}
-	dir, err := v.OpenDir(PartitionPath(t, partition, cmp.Or(copyOf...)))
+// leader that moved it for a later one; see MakeCopy.
+func OpenPartition(v *storage.Volume, t Topic, partition int32, copyOf storage.Epoch) (vfs.Dir, error) {
+	dir, err := v.OpenDir(PartitionPath(t, partition, copyOf))
 	if err != nil {
 		return nil, fmt.Errorf("open partition %s-%d: %w", t.Name, partition, err)
 	}
 	return dir, nil
-}
-
-// Partitions returns one more than the highest partition number that has a directory on the volume,
-// or 0 if there is none. Lower ones may be missing or unfinished, so the caller must record the
-// topic's real number of partitions.
-func Partitions(v *storage.Volume, t Topic) (int32, error) {
-	dir, err := v.OpenDir(t.path())
-	if vfs.IsGone(err) {
-		return 0, nil
-	}
-	if err != nil {
-		return 0, fmt.Errorf("count partitions of topic %s: %w", t.Name, err)
-	}
-	defer func() { _ = dir.Close() }()
-	copies, err := listCopies(dir)
-	if err != nil {
-		return 0, fmt.Errorf("count partitions of topic %s: %w", t.Name, err)
-	}
-	var count int32
-	for _, c := range copies {
-		count = max(count, c.Partition+1)
-	}
-	return count, nil
 }
 
 // Find returns the directory of any topic on the volume, as its path there; empty if there is none.

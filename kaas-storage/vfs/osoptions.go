@@ -18,17 +18,3 @@ type Reclaimer interface {
 	// system.
 	ReclaimDescriptors()
 }
-
-// OSWithCheck is OS with a forced claim check.
-//
-// Deprecated: Use OSWith.
-func OSWithCheck(root string, check ClaimCheck) (FS, error) {
-	return OSWith(root, OSOptions{Check: check})
-}
-
-// OSWithModes is OSWithCheck with other permissions for new files and directories.
-//
-// Deprecated: Use OSWith.
-func OSWithModes(root string, check ClaimCheck, modes Modes) (FS, error) {
-	return OSWith(root, OSOptions{Check: check, Modes: modes})
-}

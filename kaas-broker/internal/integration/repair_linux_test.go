@@ -16,6 +16,8 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -180,7 +182,7 @@ func TestRepairRefuses(t *testing.T) {
 	r := runOn(t, s.options(t))
 	r.create("orders", "a")
 	r.write("orders", 0, "one")
-	if err := broker.RepairVolumes(t.Context(), s.options(t), func(string) {}); !errors.Is(err, clusterdir.ErrInUse) {
+	if err := testcluster.Repair(t.Context(), s.options(t), "", repair.Choices{}, func(string) {}); !errors.Is(err, clusterdir.ErrInUse) {
 		t.Errorf("beside a running broker: %v", err)
 	}
 	must.Succeed(r.T, r.stop())

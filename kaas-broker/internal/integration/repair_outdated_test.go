@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -27,7 +27,7 @@ func TestRepairSuspendsOutdatedRetention(t *testing.T) {
 		b.stop()
 		time.Sleep(time.Hour)
 
-		for _, mode := range []broker.RemoteRepair{broker.AdoptRemote, broker.RecoverRemote} {
+		for _, mode := range []repair.RemoteMode{repair.Adopt, repair.Recover} {
 			restored := backup.PowerCut(vfs.SurviveAll)
 			d.mustRepair(restored, mode, "retention.ms was 600000")
 			b = d.start(restored, d.store)
@@ -50,11 +50,11 @@ func TestRepairRecoversWhatACopyHasExpired(t *testing.T) {
 		b.tier("t", 0, "b")
 		b.stop()
 
-		d.mustRepair(backup, broker.ReleaseRemote)
+		d.mustRepair(backup, repair.Release)
 		b = d.start(backup, d.store)
 		time.Sleep(2 * time.Minute)
 		b.stop()
-		d.mustRepair(backup, broker.RecoverRemote)
+		d.mustRepair(backup, repair.Recover)
 		d.expect("the records", d.start(backup, d.store).read("t"), []string{"t-0@0 a", "t-0@1 b"})
 	})
 }
@@ -76,8 +76,8 @@ func TestRepairKeepsTheRecordsOfAnUnrepairedCopy(t *testing.T) {
 		b = d.start(backup, d.store)
 		b.write("t", 0, "x")
 		b.stop()
-		d.expectRepair(syscall.EIO, unreadableOnce(backup), broker.RecoverRemote, nil)
-		d.incompleteRepair(backup, broker.RecoverRemote, "is NOT recovered", "differ at offset 1")
+		d.expectRepair(syscall.EIO, unreadableOnce(backup), repair.Recover, nil)
+		d.incompleteRepair(backup, repair.Recover, "is NOT recovered", "differ at offset 1")
 		d.expect("the records", d.start(backup, d.store).read("t"), []string{"t-0@0 a", "t-0@1 x"})
 	})
 }
@@ -119,8 +119,8 @@ func TestRepairSavesRecordsBelowTheRemoteLogStart(t *testing.T) {
 		b.stop()
 
 		for _, copied := range []vfs.FS{written, backup} {
-			d.mustRepair(copied, broker.RecoverRemote, "recovered offsets 3 to 3", "*.replaced.saved")
-			d.mustRepair(copied, broker.RecoverRemote, "*.replaced.saved")
+			d.mustRepair(copied, repair.Recover, "recovered offsets 3 to 3", "*.replaced.saved")
+			d.mustRepair(copied, repair.Recover, "*.replaced.saved")
 		}
 	})
 }
@@ -131,6 +131,6 @@ func TestRepairWarnsOfATopicThatACopyHasDeleted(t *testing.T) {
 		b := d.start(backup, d.store)
 		b.delete("t")
 		b.stop()
-		d.mustRepair(backup, broker.RecoverRemote, "its remote records will be DELETED")
+		d.mustRepair(backup, repair.Recover, "its remote records will be DELETED")
 	})
 }

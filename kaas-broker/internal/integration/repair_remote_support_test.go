@@ -17,6 +17,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
@@ -55,22 +56,22 @@ func (d *drill) options(volume vfs.FS, store remote.Store, arguments ...string) 
 	}
 }
 
-func (d *drill) repair(volume vfs.FS, store remote.Store, mode broker.RemoteRepair) (report string, err error) {
-	err = broker.RepairTieredVolumes(d.Context(), d.options(volume, store), mode, func(line string) { report += line + "\n" })
+func (d *drill) repair(volume vfs.FS, store remote.Store, mode repair.RemoteMode) (report string, err error) {
+	err = testcluster.Repair(d.Context(), d.options(volume, store), mode, repair.Choices{}, func(line string) { report += line + "\n" })
 	return report, err
 }
 
-func (d *drill) mustRepair(volume vfs.FS, mode broker.RemoteRepair, lines ...string) {
+func (d *drill) mustRepair(volume vfs.FS, mode repair.RemoteMode, lines ...string) {
 	d.Helper()
 	d.expectRepair(nil, volume, mode, lines)
 }
 
-func (d *drill) incompleteRepair(volume vfs.FS, mode broker.RemoteRepair, lines ...string) {
+func (d *drill) incompleteRepair(volume vfs.FS, mode repair.RemoteMode, lines ...string) {
 	d.Helper()
 	d.expectRepair(repair.ErrIncomplete, volume, mode, append(lines, "Left to do:\n  1. REQUIRED"))
 }
 
-func (d *drill) expectRepair(want error, volume vfs.FS, mode broker.RemoteRepair, lines []string) {
+func (d *drill) expectRepair(want error, volume vfs.FS, mode repair.RemoteMode, lines []string) {
 	d.Helper()
 	report, err := d.repair(volume, d.store, mode)
 	if !errors.Is(err, want) {

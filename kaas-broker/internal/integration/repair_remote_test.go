@@ -12,11 +12,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -63,14 +63,14 @@ func TestCopyOfAVolumeLeavesTheStoreUnchanged(t *testing.T) {
 		if _, err := d.repair(refused, guarded, ""); err == nil || !strings.Contains(err.Error(), "--release-remote") {
 			d.Errorf("without a flag: %v", err)
 		}
-		for _, mode := range []broker.RemoteRepair{broker.AdoptRemote, broker.RecoverRemote} {
+		for _, mode := range []repair.RemoteMode{repair.Adopt, repair.Recover} {
 			for store, want := range map[remote.Store]error{wrong: remoteowner.ErrNoToken, guarded: remoteowner.ErrInUse} {
 				if _, err := d.repair(refused, store, mode); !errors.Is(err, want) {
 					d.Errorf("%s: %v, want %v", mode, err, want)
 				}
 			}
 		}
-		_, err := d.repair(released, wrong, broker.ReleaseRemote)
+		_, err := d.repair(released, wrong, repair.Release)
 		must.Succeed(d.T, err)
 		copies = append(copies, d.start(refused, guarded), d.start(released, guarded))
 		d.expect("a released copy", copies[len(copies)-1].read("orders"), []string{"orders-0@0 a"})
@@ -125,15 +125,15 @@ func TestRepairWithAWrongURLLosesNothing(t *testing.T) {
 		b.stop()
 		before := d.segments()
 
-		d.mustRepair(volume, broker.ReleaseRemote)
+		d.mustRepair(volume, repair.Release)
 		b = d.start(volume, wrong)
 		b.tier("orders", 0, "b")
 		b.stop()
-		if report, err := d.repair(volume, wrong, broker.RecoverRemote); err == nil || !strings.Contains(report, "offsets 0 to 0 are MISSING") {
+		if report, err := d.repair(volume, wrong, repair.Recover); err == nil || !strings.Contains(report, "offsets 0 to 0 are MISSING") {
 			d.Errorf("%v after:\n%s", err, report)
 		}
 
-		d.incompleteRepair(volume, broker.AdoptRemote, "offsets 1 to 1 are MISSING")
+		d.incompleteRepair(volume, repair.Adopt, "offsets 1 to 1 are MISSING")
 		b = d.start(volume, d.store)
 		time.Sleep(20 * time.Minute)
 		d.expect("the store", d.segments(), before)
@@ -183,7 +183,7 @@ func TestRepairRecoversALostVolume(t *testing.T) {
 		blank := vfs.NewCrash(0)
 		d.start(blank, d.store).stop()
 		for _, onto := range []*vfs.Crash{blank, backup} {
-			d.mustRepair(onto, broker.RecoverRemote, "orders-0: recovered offsets 0 to 4", "mirrored-0: recovered offsets 0 to 1",
+			d.mustRepair(onto, repair.Recover, "orders-0: recovered offsets 0 to 4", "mirrored-0: recovered offsets 0 to 1",
 				"another topic has its name", "retention.ms was 86400000")
 			b = d.start(onto, d.store)
 			time.Sleep(20 * time.Minute)
@@ -215,17 +215,17 @@ func TestRepairOfALostVolumeNamesTheNextStep(t *testing.T) {
 		b.stop()
 
 		for _, volume := range []vfs.FS{nil, blank} { // an empty directory, and an id that the store lacks
-			_, err := d.repair(volume, remote.NewFS(vfs.NewMem(0)), broker.RecoverRemote)
+			_, err := d.repair(volume, remote.NewFS(vfs.NewMem(0)), repair.Recover)
 			if err == nil || !strings.Contains(err.Error(), "kaas.cluster.id") {
 				d.Errorf("the error does not name the setting: %v", err)
 			}
 		}
-		d.incompleteRepair(blank, broker.RecoverRemote, "delete the other topic", "run --adopt-remote")
-		d.mustRepair(blank, broker.AdoptRemote, "delete the other topic")
+		d.incompleteRepair(blank, repair.Recover, "delete the other topic", "run --adopt-remote")
+		d.mustRepair(blank, repair.Adopt, "delete the other topic")
 		b = d.start(blank, d.store)
 		b.delete("t")
 		b.stop()
-		d.mustRepair(blank, broker.RecoverRemote, "topic t: is added from remote storage", "t-1: is on no volume and not in remote storage")
+		d.mustRepair(blank, repair.Recover, "topic t: is added from remote storage", "t-1: is on no volume and not in remote storage")
 		d.expect("the records", d.start(blank, d.store).read("t"), []string{"t-0@0 a"})
 	})
 }
@@ -254,7 +254,7 @@ func TestRepairAdoptsWithoutDeletingLaterRecords(t *testing.T) {
 			b.set("t", "retention.ms", "864000000")
 		})
 		later := slices.Max(d.segments())
-		d.mustRepair(backup, broker.AdoptRemote, "log start moves to 1", "later records, up to offset 3", "retention is OFF")
+		d.mustRepair(backup, repair.Adopt, "log start moves to 1", "later records, up to offset 3", "retention is OFF")
 		b := d.start(backup, d.store)
 		b.tier("t", 0, "x")
 		time.Sleep(20 * time.Minute)
@@ -277,14 +277,14 @@ func TestRepairOfTheWrongSnapshotFirstDeletesNothing(t *testing.T) {
 		b.tier("t", 0, "b")
 		b.stop()
 
-		d.mustRepair(early, broker.AdoptRemote)
+		d.mustRepair(early, repair.Adopt)
 		b = d.start(early, d.store)
 		b.tier("t", 0, "x")
 		time.Sleep(10 * time.Minute)
 		b.stop()
 		before := d.segments()
 
-		d.mustRepair(volume, broker.AdoptRemote)
+		d.mustRepair(volume, repair.Adopt)
 		b = d.start(volume, d.store)
 		time.Sleep(10 * time.Minute)
 		d.expect("the records", b.read("t"), []string{"t-0@0 a", "t-0@1 b"})
@@ -301,15 +301,15 @@ func TestRepairKeepsRecordsThatOnlyTheVolumeHas(t *testing.T) {
 	runDrill(t, func(d *drill) {
 		backup := d.backedUp(func(b *drilled) { b.write("t", 0, "more") })
 		written := backup.PowerCut(vfs.SurviveAll)
-		d.mustRepair(written, broker.ReleaseRemote)
+		d.mustRepair(written, repair.Release)
 		b := d.start(written, d.store)
 		b.write("t", 0, "x")
 		b.stop()
-		d.incompleteRepair(written, broker.RecoverRemote, "it was written to after an earlier restore", "run --adopt-remote")
-		d.mustRepair(written, broker.AdoptRemote, "keeps the volume's records")
+		d.incompleteRepair(written, repair.Recover, "it was written to after an earlier restore", "run --adopt-remote")
+		d.mustRepair(written, repair.Adopt, "keeps the volume's records")
 
 		must.Succeed(d.T, d.store.Delete(d.Context(), d.segments()[2]))
-		d.incompleteRepair(backup, broker.RecoverRemote, "only the volume has offsets 2 to 2")
+		d.incompleteRepair(backup, repair.Recover, "only the volume has offsets 2 to 2")
 		want := []string{"t-0@0 a", "t-0@1 b", "t-0@2 c", "t-0@3 x"}
 		d.expect("after a write", d.start(written, d.store).read("t"), want)
 		d.expect("after a lost object", d.start(backup, d.store).read("t"), want[:3])
@@ -332,12 +332,12 @@ func TestRepairRecoversAfterAPowerCutAtAnyRename(t *testing.T) {
 				images = append(images, backup.PowerCut(vfs.SurviveSeeded(uint64(len(images)))))
 			}
 			return nil
-		}), broker.RecoverRemote)
+		}), repair.Recover)
 		if len(images) < 8 {
 			d.Fatalf("only %d renames", len(images))
 		}
 		for _, image := range images {
-			d.mustRepair(image, broker.RecoverRemote)
+			d.mustRepair(image, repair.Recover)
 			b := d.start(image, d.store)
 			d.expect("the records", b.read("new", "t"), []string{"new-0@0 n", "t-0@0 a", "t-0@1 b", "t-0@2 c", "t-0@3 d"})
 			d.expect("retention", []string{b.setting("new", "retention.ms"), b.setting("t", "retention.ms")}, []string{"-1", "-1"})

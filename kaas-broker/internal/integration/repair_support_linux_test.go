@@ -18,6 +18,8 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 )
 
@@ -48,7 +50,7 @@ func restore(t *testing.T, data, a, b site) site {
 func repairIn(t *testing.T, o broker.Options) (report []string, err error) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		err = broker.RepairVolumes(t.Context(), o, func(line string) { report = append(report, line) })
+		err = testcluster.Repair(t.Context(), o, "", repair.Choices{}, func(line string) { report = append(report, line) })
 	})
 	return report, err
 }

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -37,17 +37,17 @@ func TestBackupOutlivesTheDeletionOfRemoteRecords(t *testing.T) {
 		d.expect("the store", d.segments(), before)
 
 		adopted := backup.PowerCut(vfs.SurviveAll)
-		d.mustRepair(adopted, broker.AdoptRemote, "topic later: with id")
+		d.mustRepair(adopted, repair.Adopt, "topic later: with id")
 		b = d.startDelayed(adopted)
 		d.expect("after an adoption", b.read("deleted", "trimmed"), []string{"deleted-0@0 a", "trimmed-0@0 a"})
 		b.stop()
 
-		d.mustRepair(backup, broker.RecoverRemote, "topic later: may have been deleted")
+		d.mustRepair(backup, repair.Recover, "topic later: may have been deleted")
 		b = d.startDelayed(backup)
 		d.expect("after a recovery", b.read("deleted", "later", "trimmed"), []string{"deleted-0@0 a", "later-0@0 l", "trimmed-0@1 b"})
 		b.stop()
 
-		d.mustRepair(volume, broker.RecoverRemote, "topic deleted: with id", "DELETED after kaas.remote.delete.delay.ms")
+		d.mustRepair(volume, repair.Recover, "topic deleted: with id", "DELETED after kaas.remote.delete.delay.ms")
 		d.startDelayed(volume)
 		d.expect("the store before the delay has passed", d.segments(), before)
 		time.Sleep(25 * time.Minute)
@@ -66,7 +66,7 @@ func TestRepairAdvisesNoDeletionOfReadableRecords(t *testing.T) {
 			for _, i := range lost {
 				must.Succeed(d.T, d.store.Delete(d.Context(), segments[i]))
 			}
-			report, _ := d.repair(backup, d.store, broker.AdoptRemote)
+			report, _ := d.repair(backup, d.store, repair.Adopt)
 			if !strings.Contains(report, want) || strings.Count(report, "delete-records") > strings.Count(want, "delete-records") {
 				d.Errorf("want %q:\n%s", want, report)
 			}
@@ -85,7 +85,7 @@ func TestDrillServesLocalRecordsWhoseObjectsAreGone(t *testing.T) {
 		b.stop()
 		must.Succeed(d.T, d.store.Delete(d.Context(), d.segments()[0]))
 
-		d.mustRepair(volume, broker.ReleaseRemote)
+		d.mustRepair(volume, repair.Release)
 		b = d.start(volume, d.store)
 		time.Sleep(3 * time.Minute)
 		d.expect("the records", b.read("t"), []string{"t-0@0 a"})

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -90,7 +90,7 @@ func TestEveryUseOfTheStoreRetries(t *testing.T) {
 		b.create("t", 1)
 		b.tier("t", 0, "a")
 		b.stop()
-		d.mustRepair(volume, broker.RecoverRemote)
+		d.mustRepair(volume, repair.Recover)
 		d.expect("the records", d.start(volume, d.store).read("t"), []string{"t-0@0 a"})
 	})
 }

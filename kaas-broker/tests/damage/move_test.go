@@ -1,7 +1,6 @@
 package damage
 
 import (
-	"context"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +12,8 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -39,7 +40,7 @@ func TestCopyWithoutThePointerOfAMove(t *testing.T) {
 		}
 		withoutPointer, _ := killed.damaged(deleted, killed.matching(partition + `/moved\.[^/]+`)[0], nil)
 		for name, i := range map[string]image{
-			"original": killed, "original without the pointer": withoutPointer, "repaired copy": repairVolumes(t, copied, broker.RepairTieredVolumes),
+			"original": killed, "original without the pointer": withoutPointer, "repaired copy": repairVolumes(t, copied, repair.Choices{}),
 		} {
 			if got, err := read(i); err != nil || !slices.Equal(got, want) {
 				t.Errorf("the %s has %q of %q; error: %v", name, got, want, err)
@@ -79,7 +80,7 @@ func killDuringAMove(t *testing.T) (killed image, acknowledged []string) {
 	return survivors(t, disks, vfs.SurviveAll), acknowledged
 }
 
-func repairVolumes(t *testing.T, i image, repair func(context.Context, broker.Options, broker.RemoteRepair, func(string)) error) image {
+func repairVolumes(t *testing.T, i image, choices repair.Choices) image {
 	root, disk := t.TempDir(), volumes{}
 	for _, name := range []string{dataVolume, bulkVolume} {
 		must.Succeed(t, os.Mkdir(filepath.Join(root, name), 0o700))
@@ -94,6 +95,6 @@ func repairVolumes(t *testing.T, i image, repair func(context.Context, broker.Op
 		"--override", "kaas.storage.reserve.bytes=0",
 	}})
 	must.Succeed(t, err)
-	must.Succeed(t, repair(t.Context(), broker.Options{Config: settings}, "", func(string) {}))
+	must.Succeed(t, testcluster.Repair(t.Context(), broker.Options{Config: settings}, "", choices, func(string) {}))
 	return capture(t, disk)
 }

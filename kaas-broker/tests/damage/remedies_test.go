@@ -5,7 +5,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
 )
 
 // rebuildAfter empties a part of the cluster directory, and does what the error then advises. Records
@@ -13,7 +13,9 @@ import (
 func (m *matrix) rebuildAfter(name string) func(*testing.T) {
 	return func(t *testing.T) {
 		damaged, _ := m.images[kill].damaged(emptied, cluster+name, nil)
-		synctest.Test(t, func(t *testing.T) { damaged = repairVolumes(t, damaged, broker.RebuildClusterDir) })
+		synctest.Test(t, func(t *testing.T) {
+			damaged = repairVolumes(t, damaged, repair.Choices{RebuildAssignment: true, RebuildClusterDir: true})
+		})
 		seen, said := m.observe(t, damaged)
 		for name, want := range m.acknowledged {
 			if (strings.Contains(name, "records of") || name == "ACLs") && seen[name] != want {

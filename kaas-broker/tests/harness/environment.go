@@ -43,14 +43,6 @@ func RigFile(t testing.TB, path string) string {
 	return full
 }
 
-// Shared is a path in the repository's folder rigs.
-//
-// Deprecated: Use [RigFile].
-func Shared(t testing.TB, path string) string {
-	t.Helper()
-	return RigFile(t, path)
-}
-
 // Suite is a path in the folder where `make client-suites` installs the clients of other languages.
 // Without it the test is skipped, or fails when KAAS_REQUIRE_CLIENTS is 1.
 func Suite(t testing.TB, path string) string {

@@ -311,8 +311,3 @@ func (b *Broker) machine(t testing.TB) *machine {
 	}
 	return m
 }
-
-// Patient is the former name of ScaleTimeout.
-//
-// Deprecated: Use ScaleTimeout.
-func Patient(usual time.Duration) time.Duration { return ScaleTimeout(usual) }

@@ -98,7 +98,7 @@ func TestTakeoversGoAheadOfTheirGarbage(t *testing.T) {
 			return nil
 		})
 		for partition := range topic.Partitions {
-			dir, err := topicdir.OpenPartition(volume, topic, partition)
+			dir, err := topicdir.OpenPartition(volume, topic, partition, 0)
 			must.Succeed(t, err)
 			_, err = b.engine.Take(t.Context(), dir, storage.TakeOptions{Volume: volume, Config: b.config})
 			must.Succeed(t, err)

@@ -77,7 +77,7 @@ func (f *fleet) take(i int) error {
 		l.Abandon()
 	}
 	volume := f.volumes[l.broker]
-	dir, err := topicdir.OpenPartition(volume, f.topic, int32(i))
+	dir, err := topicdir.OpenPartition(volume, f.topic, int32(i), 0)
 	if err != nil {
 		return err
 	}

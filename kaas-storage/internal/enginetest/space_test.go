@@ -110,7 +110,7 @@ func TestVolumeWithOrphanedFilesNeedsSpaceForOneTail(t *testing.T) {
 		f := longTails(t, disk)
 		clean := usedBytes(t, disk)
 		for i, l := range f.logs {
-			dir, err := topicdir.OpenPartition(f.volumes[0], f.topic, int32(i))
+			dir, err := topicdir.OpenPartition(f.volumes[0], f.topic, int32(i), 0)
 			must.Succeed(t, err)
 			must.Succeed(t, vfs.WriteFileAtomic(dir, fmt.Sprintf("%020d.%08x.log", 2, l.Epoch()+1), make([]byte, 1<<20)))
 			must.Succeed(t, dir.Close())
@@ -173,7 +173,7 @@ func TestFailedTakeoverRemovesItsCopyUnlessItsManifestMayHaveLanded(t *testing.T
 				t.Fatalf("takeover: %v", err)
 			}
 			disk.set(func(vfs.Op) error { return nil })
-			dir, err := topicdir.OpenPartition(f.volumes[0], f.topic, 1)
+			dir, err := topicdir.OpenPartition(f.volumes[0], f.topic, 1, 0)
 			must.Succeed(t, err)
 			defer dir.Close()
 			if _, err := dir.Stat(fmt.Sprintf("%020d.%08x.log", 0, f.logs[1].Epoch()+1)); (err == nil) != c.kept {

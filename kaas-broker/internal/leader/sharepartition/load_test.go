@@ -51,7 +51,7 @@ func load(t *testing.T, state *share.State, replaced bool) (*share.State, string
 			engine, err := storage.NewEngine(storage.Options{})
 			must.Succeed(t, err)
 			t.Cleanup(func() { engine.Close() })
-			dir, err := topicdir.OpenPartition(volume, topic, 0)
+			dir, err := topicdir.OpenPartition(volume, topic, 0, 0)
 			must.Succeed(t, err)
 			p, err := engine.Take(t.Context(), dir, storage.TakeOptions{Volume: volume, Config: storage.DefaultConfig()})
 			must.Succeed(t, err)

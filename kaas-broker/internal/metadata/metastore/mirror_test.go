@@ -46,7 +46,7 @@ func (p *process) promotePartition(t *testing.T, topic *catalog.Topic, partition
 	engine, err := storage.NewEngine(storage.Options{RetentionInterval: -1})
 	must.Succeed(t, err)
 	defer engine.Close()
-	dir, err := topicdir.OpenPartition(p.volume, topicdir.Topic{Name: topic.Name, ID: topic.ID}, partition)
+	dir, err := topicdir.OpenPartition(p.volume, topicdir.Topic{Name: topic.Name, ID: topic.ID}, partition, 0)
 	must.Succeed(t, err)
 	led, err := engine.Take(t.Context(), dir, storage.TakeOptions{Volume: p.volume, Config: storage.DefaultConfig()})
 	must.Succeed(t, err)

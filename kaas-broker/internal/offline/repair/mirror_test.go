@@ -36,7 +36,7 @@ func TestRepairOfAMirrorTopic(t *testing.T) {
 			must.Succeed(t, err)
 			defer engine.Close()
 			lead := func(index int, do func(*storage.Partition)) {
-				dir, err := topicdir.OpenPartition(volume, topic, int32(index))
+				dir, err := topicdir.OpenPartition(volume, topic, int32(index), 0)
 				must.Succeed(t, err)
 				p, err := engine.Take(t.Context(), dir, storage.TakeOptions{Volume: volume, Config: storage.DefaultConfig()})
 				must.Succeed(t, err)

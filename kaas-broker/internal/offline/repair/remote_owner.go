@@ -16,10 +16,15 @@ import (
 // RemoteMode says what becomes of the store of tiered storage. A cluster that has used one needs it.
 type RemoteMode string
 
-// The modes, which broker.RemoteRepair describes.
 const (
+	// Release is for a copy beside its original, which then only reads the store. It does not contact
+	// the store.
 	Release RemoteMode = "release"
-	Adopt   RemoteMode = "adopt"
+	// Adopt makes the volumes the store's owner. It fails if the store was never this cluster's, or if
+	// its owner is running.
+	Adopt RemoteMode = "adopt"
+	// Recover adopts the store, and rebuilds the topics and partitions of which it has later records
+	// than the volumes.
 	Recover RemoteMode = "recover"
 )
 

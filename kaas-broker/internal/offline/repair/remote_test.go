@@ -43,7 +43,7 @@ func TestRecoveryOfASoftDeletedTopic(t *testing.T) {
 			}
 			volume, config := newVolume(), storage.DefaultConfig()
 			config.SegmentBytes, config.Remote.Enabled, config.Remote.Description = 14, true, remoteowner.Describe(nil, 1)
-			dir, err := topicdir.OpenPartition(volume, topic, 0)
+			dir, err := topicdir.OpenPartition(volume, topic, 0, 0)
 			must.Succeed(t, err)
 			p, err := engine.Take(t.Context(), dir, storage.TakeOptions{
 				Volume: volume, Config: config, RemotePrefix: storage.RemotePrefix("cluster", topic.Name, topic.ID.String(), 0),

@@ -33,7 +33,7 @@ func TestRepairOfShareGroups(t *testing.T) {
 		return volume
 	}
 	take := func(volume *storage.Volume) *storage.Partition {
-		dir, err := topicdir.OpenPartition(volume, topic, 0)
+		dir, err := topicdir.OpenPartition(volume, topic, 0, 0)
 		must.Succeed(t, err)
 		p, err := engine.Take(t.Context(), dir, storage.TakeOptions{Volume: volume, Config: storage.DefaultConfig()})
 		must.Succeed(t, err)

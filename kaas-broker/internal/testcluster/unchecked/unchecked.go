@@ -35,7 +35,7 @@ func Append(t *testing.T, dataDir, topic string, batches ...batch.Batch) {
 	engine, err := storage.NewEngine(storage.Options{RetentionInterval: -1})
 	must.Succeed(t, err)
 	defer engine.Close()
-	dir, err := topicdir.OpenPartition(volume, topics[0], 0)
+	dir, err := topicdir.OpenPartition(volume, topics[0], 0, 0)
 	must.Succeed(t, err)
 	p, err := engine.Take(t.Context(), dir, storage.TakeOptions{
 		Volume: volume, Path: topicdir.PartitionPath(topics[0], 0, 0), Config: storage.DefaultConfig(),

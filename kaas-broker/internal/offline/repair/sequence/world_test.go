@@ -96,7 +96,7 @@ func (w *world) stop(clean bool) {
 }
 
 func (w *world) dir() vfs.Dir {
-	dir, err := topicdir.OpenPartition(w.volume, topic, 0)
+	dir, err := topicdir.OpenPartition(w.volume, topic, 0, 0)
 	must.Succeed(w.T, err)
 	return dir
 }

@@ -1,0 +1,23 @@
+package brokertest
+
+import (
+	"maps"
+
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
+)
+
+// Tripwires counts how often the broker has decoded records or encoded batches since its last
+// start, by place in the code. Zero counts and [batch.SiteValidation] are left out. Producing and
+// fetching normally count nothing; kaas-codec/batch lists the exceptions.
+func (b *Broker) Tripwires() map[batch.Site]batch.Counts {
+	b.t.Helper()
+	r := b.running.Load()
+	if r == nil {
+		b.t.Fatalf("tripwires: the broker is stopped")
+	}
+	counts := r.broker.Tripwires().Snapshot()
+	maps.DeleteFunc(counts, func(site batch.Site, c batch.Counts) bool {
+		return c == batch.Counts{} || site == batch.SiteValidation
+	})
+	return counts
+}
