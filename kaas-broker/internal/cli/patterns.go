@@ -49,7 +49,9 @@ func (p *patterns) confirmed(question string) *patterns {
 // resolve returns its arguments, or with --regex the names in the cluster that they match.
 func (p *patterns) resolve(args []string, list func(*admin.Client, context.Context) ([]string, error)) ([]string, error) {
 	return p.resolveAmong(args, func(ctx context.Context) ([]string, error) {
-		return within(ctx, p.c, func(ctx context.Context, client *admin.Client) ([]string, error) { return list(client, ctx) })
+		listing := *p.c
+		listing.changes = false // a timeout here leaves no change pending
+		return within(ctx, &listing, func(ctx context.Context, client *admin.Client) ([]string, error) { return list(client, ctx) })
 	})
 }
 
@@ -102,7 +104,7 @@ func (p *patterns) confirm(ctx context.Context, matches []string) error {
 		return nil
 	}
 	var list page
-	list.linef("Matched %s at %s:", admin.Counted(len(matches), p.noun), strings.Join(p.c.cluster.Servers, ","))
+	list.linef("Matched %s:", admin.Counted(len(matches), p.noun))
 	for _, name := range matches {
 		list.linef("  %s", name)
 	}

@@ -20,8 +20,8 @@ func TestPatternsOfTopics(t *testing.T) {
 	sh.Expect("topics describe test-.*", 1)
 
 	sh.Stdin = "yes\n" // only a terminal can confirm
-	const listed = "Matched 2 topics at "
-	sh.Expect("topics alter --regex test-.* -c retention.ms=1d", 1, listed+sh.Address+": test-1 test-2", "--yes")
+	const listed = "Matched 2 topics: test-1 test-2"
+	sh.Expect("topics alter --regex test-.* -c retention.ms=1d", 1, listed, sh.Address, "--yes")
 	sh.Expect("topics delete --regex test-.* test-1", 1, listed, "nothing was changed")
 	sh.Expect("topics delete --regex test-.* --dry-run", 0, "test-1: would be deleted", "test-2: would be deleted")
 	sh.Expect("topics delete --regex test-.* tset-.* --yes", 1, `no topic matches "tset-.*"`)
@@ -94,18 +94,20 @@ func TestRequestsDoNotGrowWithTheTopics(t *testing.T) {
 		line string
 		want map[string]int
 	}{
-		{"topics describe", map[string]int{"ListOffsets": 2, "DescribeConfigs": 1, "DescribeLogDirs": 1}},
-		{"topics describe -o yaml", map[string]int{"DescribeConfigs": 1}},
-		{"topics create --if-not-exists -p 3 -c segment.ms=1d", map[string]int{"CreateTopics": 1, "DescribeConfigs": 1}},
-		{"topics alter -c retention.ms=1d -c retention.bytes=1GiB -p 3", map[string]int{
+		{"topics describe" + names, map[string]int{"ListOffsets": 2, "DescribeConfigs": 1, "DescribeLogDirs": 1}},
+		{"topics describe -o yaml" + names, map[string]int{"DescribeConfigs": 1}},
+		{"topics create --if-not-exists -p 3 -c segment.ms=1d" + names, map[string]int{"CreateTopics": 1, "DescribeConfigs": 1}},
+		{"topics alter -c retention.ms=1d -c retention.bytes=1GiB -p 3" + names, map[string]int{
 			"DescribeConfigs": 2, "ListOffsets": 3, "DescribeLogDirs": 1, "CreatePartitions": 2, "IncrementalAlterConfigs": 1,
 		}},
-		{"topics delete", map[string]int{"ListOffsets": 2, "DeleteTopics": 1}},
+		{"groups reset-offsets g --to 1h --yes --regex -t t.*", map[string]int{"ListOffsets": 3, "OffsetCommit": 1}},
+		{"groups delete-offsets g --yes --regex -t t.*", map[string]int{"OffsetDelete": 1}},
+		{"topics delete --yes --regex t.*", map[string]int{"ListOffsets": 2, "DeleteTopics": 1}},
 	} {
-		got := requestsOf(t, broker, sh, c.line+names, 0)
+		got := requestsOf(t, broker, sh, c.line, 0)
 		for name, sent := range got {
 			if want, pinned := c.want[name]; pinned && sent != want || sent >= count/2 {
-				t.Errorf("%s sends %v, want %v", c.line, got, c.want)
+				t.Errorf("%.60s sends %v, want %v", c.line, got, c.want)
 			}
 		}
 	}

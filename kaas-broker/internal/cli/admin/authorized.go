@@ -57,7 +57,7 @@ func (c *Client) mayDeleteTopic(ctx context.Context, name string) error {
 		}
 		switch outcome, found, err := adminapi.Get[adminapi.Outcome](&response.UnknownTags); {
 		case !found:
-			return c.checkTopicACL(ctx, name, kmsg.ACLOperationDelete, "Delete on the topic (a dry run cannot see Delete on the cluster)")
+			return c.checkTopicACLs(ctx, []string{name}, kmsg.ACLOperationDelete, "Delete on the topic (a dry run cannot see Delete on the cluster)")[name]
 		case outcome.ErrorCode == kerr.TopicAuthorizationFailed.Code:
 			return WithMessage(kerr.TopicAuthorizationFailed, "the ACLs do not allow Delete on the topic")
 		default:
@@ -66,22 +66,39 @@ func (c *Client) mayDeleteTopic(ctx context.Context, name string) error {
 	})
 }
 
-// mayReadTopic precedes a change of offsets, which a broker would apply to the other topics.
-func (c *Client) mayReadTopic(ctx context.Context, name string) error {
-	return c.checkTopicACL(ctx, name, kmsg.ACLOperationRead, "Read on the topic")
+// mayReadTopics precedes a change of offsets, which a broker would apply to the other topics.
+func (c *Client) mayReadTopics(ctx context.Context, names []string) map[string]error {
+	return c.checkTopicACLs(ctx, names, kmsg.ACLOperationRead, "Read on the topic")
 }
 
-func (c *Client) checkTopicACL(ctx context.Context, name string, operation kmsg.ACLOperation, what string) error {
+// checkTopicACLs returns the refusals by topic.
+func (c *Client) checkTopicACLs(ctx context.Context, names []string, operation kmsg.ACLOperation, what string) map[string]error {
+	if len(names) == 0 {
+		return nil
+	}
 	request := kmsg.NewPtrMetadataRequest()
-	request.Topics, request.IncludeTopicAuthorizedOperations = []kmsg.MetadataRequestTopic{{Topic: &name}}, true
+	request.IncludeTopicAuthorizedOperations = true
+	for _, name := range names {
+		request.Topics = append(request.Topics, kmsg.MetadataRequestTopic{Topic: &name})
+	}
 	response, err := request.RequestWith(ctx, c.raw)
-	if err != nil || len(response.Topics) != 1 {
-		return cmp.Or(err, ErrNoAnswer)
+	refusals := make(map[string]error, len(names))
+	for _, name := range names {
+		refusals[name] = cmp.Or(err, ErrNoAnswer)
 	}
-	if t := response.Topics[0]; t.ErrorCode == 0 && denies(t.AuthorizedOperations, operation) {
-		return WithMessage(kerr.TopicAuthorizationFailed, "the ACLs do not allow "+what)
+	if err != nil {
+		return refusals
 	}
-	return nil
+	for _, t := range response.Topics {
+		switch {
+		case t.Topic == nil:
+		case t.ErrorCode == 0 && denies(t.AuthorizedOperations, operation):
+			refusals[*t.Topic] = WithMessage(kerr.TopicAuthorizationFailed, "the ACLs do not allow "+what)
+		default:
+			delete(refusals, *t.Topic)
+		}
+	}
+	return refusals
 }
 
 func (c *Client) mayDeleteGroup(ctx context.Context, described *description) error {

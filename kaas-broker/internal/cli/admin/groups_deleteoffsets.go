@@ -66,6 +66,7 @@ func (c *Client) checkOffsetDeletion(ctx context.Context, g *description, select
 	for _, m := range g.members("") {
 		subscribed = slices.AppendSeq(append(subscribed, m.SubscribedTopics...), maps.Keys(m.Assignment))
 	}
+	unreadable := c.mayReadTopics(ctx, slices.Collect(maps.Keys(selected)))
 	for _, t := range topics {
 		switch {
 		case t.err != nil:
@@ -78,7 +79,7 @@ func (c *Client) checkOffsetDeletion(ctx context.Context, g *description, select
 		default:
 			t.err = t.checkPartitions(selected[t.Name])
 		}
-		if err := cmp.Or(t.err, c.mayReadTopic(ctx, t.Name)); err != nil {
+		if err := cmp.Or(t.err, unreadable[t.Name]); err != nil {
 			return fmt.Errorf("topic %s: %w", t.Name, err)
 		}
 	}

@@ -116,18 +116,8 @@ func (c *Client) ResetOffsets(ctx context.Context, group string, selected Select
 			return nil, fmt.Errorf("group %s has no committed offsets; name a topic with --topic", group)
 		}
 	}
-	topics, err := c.lookUp(ctx, slices.Collect(maps.Keys(selected)))
-	if err != nil {
+	if err := c.planReset(ctx, selected, to, committed, &plan); err != nil {
 		return nil, err
-	}
-	for i := range topics {
-		t := &topics[i]
-		if t.err == nil {
-			t.err = c.planReset(ctx, &t.Topic, selected[t.Name], to, committed, &plan)
-		}
-		if t.err != nil {
-			return nil, fmt.Errorf("topic %s: %w; nothing was changed", t.Name, t.err)
-		}
 	}
 	commit := c.adm.CommitOffsets
 	if share || described.share != nil {
@@ -185,10 +175,11 @@ func (c *Client) selectSaved(ctx context.Context, to Position, wanted Selection,
 				selected.add(topic, partition)
 			}
 		}
-		if selected[topic] == nil {
-			continue
-		}
-		if err := c.mayReadTopic(ctx, topic); err != nil {
+	}
+	topics := slices.Sorted(maps.Keys(selected))
+	unreadable := c.mayReadTopics(ctx, topics)
+	for _, topic := range topics {
+		if err := unreadable[topic]; err != nil {
 			return nil, fmt.Errorf("topic %s: %w", topic, err)
 		}
 	}
@@ -212,40 +203,53 @@ func (t *Topic) checkPartitions(partitions map[int32]bool) error {
 	return nil
 }
 
-// planReset adds the new offsets of one topic to plan.
-func (c *Client) planReset(ctx context.Context, t *Topic, partitions map[int32]bool, to Position, committed kadm.OffsetResponses, plan *resetPlan) error {
-	if err := t.checkPartitions(partitions); err != nil {
+// planReset adds the new offsets of all selected topics to plan.
+func (c *Client) planReset(ctx context.Context, selected Selection, to Position, committed kadm.OffsetResponses, plan *resetPlan) error {
+	topics, err := c.lookUp(ctx, slices.Collect(maps.Keys(selected)))
+	if err != nil {
 		return err
 	}
-	var (
-		atTime  kadm.ListedOffsets
-		timeErr error
-	)
-	if to.time != nil {
-		atTime, timeErr = c.offsetsAt(ctx, t.Name, *to.time)
+	for _, t := range topics {
+		if err := cmp.Or(t.err, t.checkPartitions(selected[t.Name])); err != nil {
+			return fmt.Errorf("topic %s: %w; nothing was changed", t.Name, err)
+		}
 	}
-	c.addOffsets(ctx, t)
-	for _, p := range t.Partitions {
-		if partitions != nil && !partitions[p.Partition] {
+	found := foundTopics(topics)
+	var atTime listedOffsets
+	if to.time != nil {
+		atTime = c.offsetsOfAll(ctx, found, func(string) int64 { return timestampOf(*to.time) })
+	}
+	c.addOffsets(ctx, found...)
+	for _, t := range found {
+		if err := plan.addTopic(t, selected[t.Name], to, atTime, committed); err != nil {
+			return fmt.Errorf("topic %s: %w; nothing was changed", t.Name, err)
+		}
+	}
+	return nil
+}
+
+func (p *resetPlan) addTopic(t *Topic, partitions map[int32]bool, to Position, atTime listedOffsets, committed kadm.OffsetResponses) error {
+	for _, one := range t.Partitions {
+		if partitions != nil && !partitions[one.Partition] {
 			continue
 		}
 		var (
 			offset int64
 			err    error
 		)
-		switch old, found := committed.Lookup(t.Name, p.Partition); {
-		case p.Error != "":
-			err = errors.New(p.Error)
-		case to.offset != nil && *to.offset > p.EndOffset && !to.asTime.IsZero():
+		switch old, found := committed.Lookup(t.Name, one.Partition); {
+		case one.Error != "":
+			err = errors.New(one.Error)
+		case to.offset != nil && *to.offset > one.EndOffset && !to.asTime.IsZero():
 			err = fmt.Errorf("offset %d is above the end, %d, and looks like a time: write --to %s, or --to latest",
-				*to.offset, p.EndOffset, to.asTime.Format(time.RFC3339Nano))
+				*to.offset, one.EndOffset, to.asTime.Format(time.RFC3339Nano))
 		case to.saved != nil:
-			offset = to.saved[t.Name][p.Partition]
+			offset = to.saved[t.Name][one.Partition]
 		case to.offset != nil:
 			offset = *to.offset
 		case to.time != nil:
-			if offset, err = offsetOf(atTime, timeErr, t.Name, p.Partition); offset < 0 {
-				offset = p.EndOffset // no record is that new
+			if offset, err = atTime.of(t.Name, one.Partition); offset < 0 {
+				offset = one.EndOffset // no record is that new
 			}
 		case !found || old.At < 0:
 			err = errors.New("there is no committed offset to count from")
@@ -253,18 +257,18 @@ func (c *Client) planReset(ctx context.Context, t *Topic, partitions map[int32]b
 			offset = old.At + min(*to.shift, math.MaxInt64-old.At)
 		}
 		if err != nil {
-			return fmt.Errorf("partition %d: %w", p.Partition, err)
+			return fmt.Errorf("partition %d: %w", one.Partition, err)
 		}
-		plan.offsets.AddOffset(t.Name, p.Partition, min(max(offset, p.StartOffset), p.EndOffset), -1)
-		switch name := partitionName(t.Name, p.Partition); {
+		p.offsets.AddOffset(t.Name, one.Partition, min(max(offset, one.StartOffset), one.EndOffset), -1)
+		switch name := partitionName(t.Name, one.Partition); {
 		case to.bound || to.time != nil:
-		case offset > p.EndOffset:
-			plan.warnf("%s: offset %d is above the end of the log, and becomes %d", name, offset, p.EndOffset)
-		case offset < p.StartOffset:
-			plan.warnf("%s: offset %d is below the start of the log, and becomes %d", name, offset, p.StartOffset)
+		case offset > one.EndOffset:
+			p.warnf("%s: offset %d is above the end of the log, and becomes %d", name, offset, one.EndOffset)
+		case offset < one.StartOffset:
+			p.warnf("%s: offset %d is below the start of the log, and becomes %d", name, offset, one.StartOffset)
 		}
 	}
-	plan.warnOfUnread(t, committed)
+	p.warnOfUnread(t, committed)
 	return nil
 }
 

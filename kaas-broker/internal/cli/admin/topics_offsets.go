@@ -96,10 +96,6 @@ func (c *Client) listOnce(ctx context.Context, topics []*Topic, timestamp func(t
 	return offsets
 }
 
-func (c *Client) offsetsAt(ctx context.Context, topic string, at time.Time) (kadm.ListedOffsets, error) {
-	return c.offsetsAtTimestamp(ctx, topic, timestampOf(at))
-}
-
 func (c *Client) offsetsAtTimestamp(ctx context.Context, topic string, timestamp int64) (kadm.ListedOffsets, error) {
 	switch timestamp {
 	case earliestTimestamp:
