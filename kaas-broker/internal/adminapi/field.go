@@ -15,7 +15,7 @@ type Field interface {
 	ClientsRequest | ClientsResponse |
 		RepairRequest | RepairResponse | []TieredPartition | DrainRequest | DrainResponse | []BrokerRole |
 		SnapshotChange | Outcome | SnapshotQuery | SnapshotList | CloneTopic | CloneState | Coverage |
-		CheckDeletion | DeadLetters | CheckupQuery | Checkup
+		CheckDeletion | DeletionOutcomes | DeadLetters | CheckupQuery | Checkup
 }
 
 // Put adds the field to a message.

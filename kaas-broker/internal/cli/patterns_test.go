@@ -2,6 +2,9 @@ package cli_test
 
 import (
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -102,6 +105,7 @@ func TestRequestsDoNotGrowWithTheTopics(t *testing.T) {
 		}},
 		{"groups reset-offsets g --to 1h --yes --regex -t t.*", map[string]int{"ListOffsets": 3, "OffsetCommit": 1}},
 		{"groups delete-offsets g --yes --regex -t t.*", map[string]int{"OffsetDelete": 1}},
+		{"topics delete --dry-run" + names, map[string]int{"ListOffsets": 2, "DeleteTopics": 1}},
 		{"topics delete --yes --regex t.*", map[string]int{"ListOffsets": 2, "DeleteTopics": 1}},
 	} {
 		got := requestsOf(t, broker, sh, c.line, 0)
@@ -111,6 +115,41 @@ func TestRequestsDoNotGrowWithTheTopics(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestRequestsDoNotGrowWithTheGroups(t *testing.T) {
+	t.Parallel()
+	broker := brokertest.Start(t)
+	sh := clitest.NewShell(t, broker.Addr())
+	const count = 20
+	var oneByOne []string
+	for i := range count {
+		sh.Expect(fmt.Sprintf("topics create t%02d -p 2", i), 0)
+		sh.Expect(fmt.Sprintf("produce -t t%02d -p 1 one two", i), 0)
+		sh.Expect(fmt.Sprintf("groups reset-offsets g%02d -t t%02[1]d:%d --to 1", i, i%2), 0)
+		oneByOne = append(oneByOne, sh.Expect(fmt.Sprintf("groups describe g%02d", i), 0).Stdout)
+	}
+	sh.Expect("groups describe g00 absent g01", 1, "Group: g00", "Group: g01", "absent: GROUP_ID_NOT_FOUND")
+	if together := sh.Expect("groups describe --regex g.*", 0).Stdout; together != strings.Join(oneByOne, "\n") {
+		t.Errorf("together the groups look different:\n%s", together)
+	}
+	for _, verb := range []string{"describe", "delete --dry-run", "delete --yes"} {
+		got := requestsOf(t, broker, sh, "groups "+verb+" --regex g.*", 0)
+		if got["DescribeGroups"] != 1 || got["OffsetFetch"] != 1 || slices.Max(slices.Collect(maps.Values(got))) >= count/2 {
+			t.Errorf("groups %s sends %v", verb, got)
+		}
+	}
+	sh.Expect("groups list", 0, "!g0")
+}
+
+func TestDryRunOfADeletionAnswersForEachTopic(t *testing.T) {
+	t.Parallel()
+	broker := brokertest.Start(t, brokertest.Config("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+		brokertest.Config("allow.everyone.if.no.acl.found", "true"))
+	sh := clitest.NewShell(t, broker.Addr())
+	sh.Expect("topics create a b c", 0)
+	sh.Expect("acls create ANONYMOUS --allow 'describe topic b' --allow 'describe cluster'", 0)
+	sh.Expect("topics delete a b c --dry-run", 1, "a: would be deleted", "c: would be deleted", "b: TOPIC_AUTHORIZATION_FAILED", "!b: would")
 }
 
 func TestDeleteRecordsBeforeATime(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"math"
 	"slices"
 
@@ -45,25 +46,55 @@ func clusterDenies(ctx context.Context, cluster kmsg.Requestor, operation kmsg.A
 	return err == nil && response.ErrorCode == 0 && denies(response.ClusterAuthorizedOperations, operation)
 }
 
-// mayDeleteTopic asks the active controller, which also knows what protects a topic.
-func (c *Client) mayDeleteTopic(ctx context.Context, name string) error {
+// mayDeleteTopics returns the refusals by topic. It asks the active controller, which also knows what
+// protects a topic. Of Apache Kafka it can only ask the ACLs.
+func (c *Client) mayDeleteTopics(ctx context.Context, names []string) map[string]error {
+	refusals := map[string]error{}
+	for len(names) > 0 {
+		var outcomes []adminapi.Outcome
+		err := retry(ctx, func() (err error) {
+			outcomes, err = c.checkDeletions(ctx, names[:min(len(names), adminapi.MaxDeletionChecks)])
+			return err
+		})
+		if err != nil {
+			for _, name := range names {
+				refusals[name] = err
+			}
+			break
+		}
+		if len(outcomes) == 0 {
+			maps.Copy(refusals, c.checkTopicACLs(ctx, names, kmsg.ACLOperationDelete, "Delete on the topic (a dry run cannot see Delete on the cluster)"))
+			break
+		}
+		for i, outcome := range outcomes {
+			refusals[names[i]] = outcome.Err()
+			if outcome.ErrorCode == kerr.TopicAuthorizationFailed.Code {
+				refusals[names[i]] = WithMessage(kerr.TopicAuthorizationFailed, "the ACLs do not allow Delete on the topic")
+			}
+		}
+		names = names[len(outcomes):]
+	}
+	return refusals
+}
+
+// checkDeletions returns the outcomes of the first topics, or none if the broker does not know the request.
+func (c *Client) checkDeletions(ctx context.Context, names []string) ([]adminapi.Outcome, error) {
 	request := kmsg.NewPtrDeleteTopicsRequest()
 	request.TimeoutMillis = c.timeoutMillis
-	adminapi.Put(&request.UnknownTags, adminapi.CheckDeletion{Topic: name})
-	return retry(ctx, func() error {
-		response, err := request.RequestWith(ctx, c.raw)
-		if err != nil {
-			return err
-		}
-		switch outcome, found, err := adminapi.Get[adminapi.Outcome](&response.UnknownTags); {
-		case !found:
-			return c.checkTopicACLs(ctx, []string{name}, kmsg.ACLOperationDelete, "Delete on the topic (a dry run cannot see Delete on the cluster)")[name]
-		case outcome.ErrorCode == kerr.TopicAuthorizationFailed.Code:
-			return WithMessage(kerr.TopicAuthorizationFailed, "the ACLs do not allow Delete on the topic")
-		default:
-			return cmp.Or(err, outcome.Err())
-		}
-	})
+	adminapi.Put(&request.UnknownTags, adminapi.CheckDeletion{Topic: names[0], More: names[1:]})
+	response, err := request.RequestWith(ctx, c.raw)
+	if err != nil {
+		return nil, err
+	}
+	checked, found, err := adminapi.Get[adminapi.DeletionOutcomes](&response.UnknownTags)
+	if err != nil || !found {
+		return nil, err
+	}
+	outcomes := append([]adminapi.Outcome{checked.Outcome}, checked.More...)
+	if i := slices.IndexFunc(outcomes, func(o adminapi.Outcome) bool { return isTransient(o.Err()) }); i >= 0 {
+		return nil, outcomes[i].Err()
+	}
+	return outcomes[:min(len(outcomes), len(names))], nil
 }
 
 // mayReadTopics precedes a change of offsets, which a broker would apply to the other topics.
@@ -101,34 +132,22 @@ func (c *Client) checkTopicACLs(ctx context.Context, names []string, operation k
 	return refusals
 }
 
-func (c *Client) mayDeleteGroup(ctx context.Context, described *description) error {
-	return c.checkGroupACL(ctx, described, kmsg.ACLOperationDelete, "Delete")
+func mayDeleteGroup(described *description) error {
+	return checkGroupACL(described, kmsg.ACLOperationDelete, "Delete")
 }
 
-func (c *Client) checkGroupACL(ctx context.Context, described *description, operation kmsg.ACLOperation, name string) error {
-	denied := WithMessage(kerr.GroupAuthorizationFailed, "the ACLs do not allow "+name+" on the group")
-	check := func(operations []kmsg.ACLOperation) error {
-		if len(operations) > 0 && !slices.Contains(operations, operation) {
-			return denied
-		}
-		return nil
-	}
+func checkGroupACL(described *description, operation kmsg.ACLOperation, name string) error {
+	operations := described.AuthorizedOperations
 	switch {
 	case described.consumer != nil:
-		return check(described.consumer.AuthorizedOperations)
+		operations = described.consumer.AuthorizedOperations
 	case described.share != nil:
-		return check(described.share.AuthorizedOperations)
+		operations = described.share.AuthorizedOperations
 	case described.streams != nil:
-		return check(kadm.DecodeACLOperations(described.streams.AuthorizedOperations))
+		operations = kadm.DecodeACLOperations(described.streams.AuthorizedOperations)
 	}
-	request := kmsg.NewPtrDescribeGroupsRequest()
-	request.Groups, request.IncludeAuthorizedOperations = []string{described.Group}, true
-	response, err := request.RequestWith(ctx, c.raw)
-	if err != nil || len(response.Groups) != 1 {
-		return cmp.Or(err, ErrNoAnswer)
-	}
-	if g := response.Groups[0]; g.ErrorCode == 0 && denies(g.AuthorizedOperations, operation) {
-		return denied
+	if len(operations) > 0 && !slices.Contains(operations, operation) {
+		return WithMessage(kerr.GroupAuthorizationFailed, "the ACLs do not allow "+name+" on the group")
 	}
 	return nil
 }

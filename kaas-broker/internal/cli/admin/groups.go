@@ -137,89 +137,6 @@ func (c *Client) servedGroups(ctx context.Context) ([]kmsg.ListGroupsResponseGro
 	return response.Groups, cmp.Or(err, kerr.ErrorForCode(response.ErrorCode))
 }
 
-// DescribeGroups describes groups. With a topic, it leaves out the partitions of other topics.
-func (c *Client) DescribeGroups(ctx context.Context, names []string, topic string) []Group {
-	groups := []Group{}
-	for _, name := range unique(names) {
-		g := Group{GroupSummary: GroupSummary{Name: name, Coordinator: -1}, Members: []GroupMember{}, Partitions: []PartitionLag{}}
-		g.Error = errorText(c.describeGroup(ctx, &g, topic))
-		groups = append(groups, g)
-	}
-	return groups
-}
-
-// describeGroup does not use kadm's Lag, which returns neither a result nor an error if the client
-// may not fetch a group's offsets.
-func (c *Client) describeGroup(ctx context.Context, g *Group, topic string) error {
-	described, committed, err := c.group(ctx, g.Name)
-	if err != nil {
-		return err
-	}
-	if described.State == stateDead {
-		return c.noSuchGroup(ctx, g.Name)
-	}
-	if err := c.checkTopic(ctx, topic); err != nil {
-		return err
-	}
-	g.GroupSummary = GroupSummary{g.Name, described.State, described.ProtocolType, described.Coordinator.NodeID, typeClassic}
-	g.Assignor, g.Members = described.Protocol, described.members(topic)
-	if consumer := described.consumer; consumer != nil {
-		g.Type, g.Epoch, g.AssignmentEpoch = typeConsumer, &consumer.Epoch, &consumer.AssignmentEpoch
-	}
-	if streams := described.streams; streams != nil {
-		g.Type, g.Epoch, g.AssignmentEpoch, g.Streams = typeStreams, &streams.Epoch, &streams.AssignmentEpoch, streams.details()
-	}
-	if share := described.share; share != nil {
-		g.Type, g.Epoch, g.AssignmentEpoch = typeShare, &share.GroupEpoch, &share.AssignmentEpoch
-		c.addShareLag(ctx, g, share, topic)
-		g.DeadLetters, err = c.deadLetters(ctx, g.Name)
-		return err
-	}
-	addTopics(committed, described.JoinTopics())
-	if described.consumer != nil {
-		addTopics(committed, described.consumer.SubscribedTopics())
-	}
-	c.addLag(ctx, g, described.DescribedGroup, committed, topic)
-	return nil
-}
-
-// addLag lists all partitions of the topics that the group reads, and sums up their lag for the
-// group and its members.
-func (c *Client) addLag(ctx context.Context, g *Group, described kadm.DescribedGroup, committed kadm.OffsetResponses, topic string) {
-	owners := ownersOf(g.Members)
-	// kadm finds only the partitions of classic members by itself.
-	for at := range owners {
-		if _, found := committed.Lookup(at.topic, at.partition); !found {
-			committed.Add(kadm.OffsetResponse{Offset: kadm.Offset{Topic: at.topic, Partition: at.partition, At: -1}})
-		}
-	}
-	starts, ends, unknown := kadm.ListedOffsets{}, kadm.ListedOffsets{}, map[string]error{}
-	for name := range committed {
-		if topic == "" || name == topic {
-			first, _ := c.listOffsets(ctx, name, c.adm.ListStartOffsets) // without it the lag counts from 0
-			last, err := c.listOffsets(ctx, name, c.adm.ListEndOffsets)
-			starts[name], ends[name], unknown[name] = first[name], last[name], err
-		}
-	}
-	for _, lag := range kadm.CalculateGroupLagWithStartOffsets(described, committed, starts, ends).Sorted() {
-		if topic != "" && lag.Topic != topic || lag.Partition < 0 {
-			continue
-		}
-		end, err := offsetOf(ends, unknown[lag.Topic], lag.Topic, lag.Partition)
-		if isDeleted(err) {
-			continue
-		}
-		g.Lag += max(lag.Lag, 0)
-		one := PartitionLag{Topic: lag.Topic, Partition: lag.Partition, Committed: lag.Commit.At, EndOffset: end, Lag: lag.Lag, Error: errorText(cmp.Or(err, lag.Err))}
-		one.compareWithStart(starts)
-		if owner := owners[topicPartition{lag.Topic, lag.Partition}]; owner != nil {
-			one.Member = &owner.Member
-			owner.Lag += max(lag.Lag, 0)
-		}
-		g.Partitions = append(g.Partitions, one)
-	}
-}
-
 // isDeleted recognizes the partitions of a deleted topic, which a member keeps until it rebalances.
 func isDeleted(err error) bool { return errors.Is(err, kerr.UnknownTopicOrPartition) }
 
@@ -244,6 +161,11 @@ type description struct {
 	streams  *streamsGroup                // likewise
 }
 
+func (d *description) setConsumer(g *kadm.DescribedConsumerGroup) {
+	d.consumer, d.Err = g, nil
+	d.State, d.ProtocolType, d.Protocol = g.State, "consumer", g.AssignorName
+}
+
 // group returns a group and its committed offsets. An unknown group has the state Dead.
 func (c *Client) group(ctx context.Context, name string) (described description, committed kadm.OffsetResponses, err error) {
 	err = retry(ctx, func() error {
@@ -264,7 +186,7 @@ func (c *Client) group(ctx context.Context, name string) (described description,
 			}
 		}
 		if g := described.consumer; g != nil {
-			described.State, described.ProtocolType, described.Protocol = g.State, "consumer", g.AssignorName
+			described.setConsumer(g)
 		}
 		if described.State == stateDead {
 			if described.share, err = c.shareGroup(ctx, name); err != nil {
@@ -347,32 +269,6 @@ func checkInactive(g *description) error {
 		message += "; a static member then stays until its session timeout, or until kaas groups remove-member"
 	}
 	return WithMessage(kerr.NonEmptyGroup, message)
-}
-
-// DeleteGroups deletes inactive groups with their committed offsets.
-func (c *Client) DeleteGroups(ctx context.Context, names []string, dryRun bool) []Outcome {
-	var outcomes []Outcome
-	for _, name := range unique(names) {
-		o := Outcome{Name: name, Action: Deleted}
-		described, committed, err := c.group(ctx, name)
-		if err == nil && described.State == stateDead {
-			err = c.noSuchGroup(ctx, name)
-		}
-		if err == nil && dryRun {
-			err = c.mayDeleteGroup(ctx, &described)
-		}
-		if err = cmp.Or(err, checkInactive(&described)); err == nil && !dryRun {
-			var response kadm.DeleteGroupResponse
-			response, err = c.adm.DeleteGroup(ctx, name)
-			err = cmp.Or(shardError(err), response.Err)
-		}
-		for _, offset := range committed.Sorted() {
-			o.Changes = append(o.Changes, Change{Key: partitionName(offset.Topic, offset.Partition), From: text(offset.At)})
-		}
-		o.finish(dryRun, err)
-		outcomes = append(outcomes, o)
-	}
-	return outcomes
 }
 
 func partitionName(topic string, partition int32) string {

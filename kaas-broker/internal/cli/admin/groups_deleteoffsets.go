@@ -84,7 +84,7 @@ func (c *Client) checkOffsetDeletion(ctx context.Context, g *description, select
 		}
 	}
 	if dryRun {
-		return c.mayDeleteGroup(ctx, g)
+		return mayDeleteGroup(g)
 	}
 	return nil
 }

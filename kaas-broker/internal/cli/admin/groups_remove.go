@@ -21,7 +21,7 @@ func (c *Client) RemoveMembers(ctx context.Context, group string, names []string
 		err = c.noSuchGroup(ctx, group)
 	}
 	if err == nil && dryRun {
-		err = c.checkGroupACL(ctx, &described, kmsg.ACLOperationRead, "Read")
+		err = checkGroupACL(&described, kmsg.ACLOperationRead, "Read")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", group, err)

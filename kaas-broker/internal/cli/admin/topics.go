@@ -257,8 +257,7 @@ func withErrors(found []lookedUp) []Topic {
 }
 
 func (c *Client) addOffsets(ctx context.Context, topics ...*Topic) {
-	starts := c.offsetsOfAll(ctx, topics, func(string) int64 { return earliestTimestamp })
-	ends := c.offsetsOfAll(ctx, topics, func(string) int64 { return latestTimestamp })
+	starts, ends := c.boundsOfAll(ctx, topics)
 	for _, t := range topics {
 		for i := range t.Partitions {
 			p := &t.Partitions[i]

@@ -55,13 +55,15 @@ func (c *Client) planDeletions(ctx context.Context, topics []lookedUp, dryRun bo
 	}
 	readers := sync.OnceValues(func() (map[string]groupOffsets, error) { return c.groupsByTopic(ctx) })
 	stocks := c.takeStocks(ctx, namesOfTopics(foundTopics(topics)))
+	var refusals map[string]error
+	if dryRun {
+		refusals = c.mayDeleteTopics(ctx, namesOfTopics(foundTopics(topics)))
+	}
 	outcomes := make([]Outcome, len(topics))
 	for i := range topics {
 		t, o := &topics[i], &outcomes[i]
 		*o = Outcome{Name: t.Name, Action: Deleted}
-		if dryRun && t.err == nil {
-			t.err = c.mayDeleteTopic(ctx, t.Name)
-		}
+		t.err = cmp.Or(t.err, refusals[t.Name])
 		if t.err != nil {
 			continue
 		}

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -46,13 +47,35 @@ func (c *Client) offsetsOfAll(ctx context.Context, topics []*Topic, timestamp fu
 		all.offsets = c.listOnce(ctx, topics, timestamp)
 	}
 	for _, t := range topics {
-		if len(all.offsets[t.Name]) == len(t.Partitions) {
+		if len(t.Partitions) > 0 && len(all.offsets[t.Name]) == len(t.Partitions) {
 			continue
 		}
 		listed, err := c.offsetsAtTimestamp(ctx, t.Name, timestamp(t.Name))
 		all.offsets[t.Name], all.errs[t.Name] = listed[t.Name], err
 	}
 	return all
+}
+
+// boundsOf lists the start and end offsets of topics, which need not exist.
+func (c *Client) boundsOf(ctx context.Context, names []string) (starts, ends listedOffsets) {
+	known := map[string]*Topic{}
+	if len(names) > 1 {
+		found, _ := c.lookUp(ctx, names) // offsetsOfAll finds the cause
+		for _, t := range foundTopics(found) {
+			known[t.Name] = t
+		}
+	}
+	topics := make([]*Topic, len(names))
+	for i, name := range names {
+		topics[i] = cmp.Or(known[name], &Topic{Name: name})
+	}
+	return c.boundsOfAll(ctx, topics)
+}
+
+func (c *Client) boundsOfAll(ctx context.Context, topics []*Topic) (starts, ends listedOffsets) {
+	starts = c.offsetsOfAll(ctx, topics, func(string) int64 { return earliestTimestamp })
+	ends = c.offsetsOfAll(ctx, topics, func(string) int64 { return latestTimestamp })
+	return starts, ends
 }
 
 // listOnce leaves out the partitions that fail, and the topics that lack a leader.
@@ -62,7 +85,7 @@ func (c *Client) listOnce(ctx context.Context, topics []*Topic, timestamp func(t
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.TimeoutMillis = c.timeoutMillis
 	for _, t := range topics {
-		if slices.ContainsFunc(t.Partitions, func(p Partition) bool { return p.Leader < 0 }) {
+		if len(t.Partitions) == 0 || slices.ContainsFunc(t.Partitions, func(p Partition) bool { return p.Leader < 0 }) {
 			continue
 		}
 		row := kmsg.ListOffsetsRequestTopic{Topic: t.Name}

@@ -58,12 +58,20 @@ func (h *Handlers) deleteTopics(ctx context.Context, r *protocol.Request, reques
 		response.Topics = append(response.Topics, row)
 	}
 	if check, found, err := adminapi.Get[adminapi.CheckDeletion](&request.UnknownTags); found && err == nil {
-		adminapi.Put(&response.UnknownTags, outcomeOf(h.checkDeletion(ctx, r.Conn, client, check.Topic)))
+		adminapi.Put(&response.UnknownTags, h.checkDeletions(ctx, r.Conn, client, check))
 	}
 	return response, ctx.Err()
 }
 
-// checkDeletion is the dry run of `kaas topics delete`.
+// checkDeletions is the dry run of `kaas topics delete`.
+func (h *Handlers) checkDeletions(ctx context.Context, conn *protocol.Conn, client requestDeadline, check adminapi.CheckDeletion) adminapi.DeletionOutcomes {
+	outcomes := adminapi.DeletionOutcomes{Outcome: outcomeOf(h.checkDeletion(ctx, conn, client, check.Topic))}
+	for _, name := range check.More[:min(len(check.More), adminapi.MaxDeletionChecks-1)] {
+		outcomes.More = append(outcomes.More, outcomeOf(h.checkDeletion(ctx, conn, client, name)))
+	}
+	return outcomes
+}
+
 func (h *Handlers) checkDeletion(ctx context.Context, conn *protocol.Conn, client requestDeadline, name string) error {
 	if !h.Config.Topics.DeleteEnabled {
 		return refuse(kerr.TopicDeletionDisabled, "delete.topic.enable is false")
