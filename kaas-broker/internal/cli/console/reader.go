@@ -64,7 +64,7 @@ func (r *reader) run(ctx context.Context) (count int, err error) {
 			if !errors.Is(context.Cause(ctx), syscall.EPIPE) {
 				r.warnOfUnread()
 			}
-			return r.count, nil //nolint:nilerr // an interrupt is a normal end
+			return r.count, nil // an interrupt is a normal end
 		case came:
 			last = time.Now()
 		case c.Idle > 0 && time.Since(last) >= c.Idle:
