@@ -58,21 +58,11 @@ func (l credentials) tryProduce(topic string) error {
 	defer cancel()
 	ctx, refuse := context.WithCancelCause(ctx)
 	defer refuse(nil)
-	encryption, err := l.tlsConfig()
+	options, err := l.options()
 	if err != nil {
 		return err
 	}
-	options := []kgo.Opt{
-		kgo.SeedBrokers(strings.Split(string(l["bootstrap.servers"]), ",")...), kgo.DialTLSConfig(encryption),
-		kgo.AllowAutoTopicCreation(), kgo.UnknownTopicRetries(-1), kgo.WithHooks(refusals(refuse)),
-	}
-	password := scram.Auth{User: string(l["username"]), Pass: string(l["password"])}
-	switch string(l["sasl.mechanism"]) {
-	case "SCRAM-SHA-512":
-		options = append(options, kgo.SASL(password.AsSha512Mechanism()))
-	case "SCRAM-SHA-256":
-		options = append(options, kgo.SASL(password.AsSha256Mechanism()))
-	}
+	options = append(options, kgo.AllowAutoTopicCreation(), kgo.UnknownTopicRetries(-1), kgo.WithHooks(refusals(refuse)))
 	client, err := kgo.NewClient(options...)
 	if err != nil {
 		return err
@@ -80,6 +70,23 @@ func (l credentials) tryProduce(topic string) error {
 	defer client.Close()
 	err = client.ProduceSync(ctx, &kgo.Record{Topic: topic}).FirstErr()
 	return errors.Join(err, context.Cause(ctx))
+}
+
+// options connect a client as this user.
+func (l credentials) options() ([]kgo.Opt, error) {
+	encryption, err := l.tlsConfig()
+	if err != nil {
+		return nil, err
+	}
+	options := []kgo.Opt{kgo.SeedBrokers(strings.Split(string(l["bootstrap.servers"]), ",")...), kgo.DialTLSConfig(encryption)}
+	password := scram.Auth{User: string(l["username"]), Pass: string(l["password"])}
+	switch string(l["sasl.mechanism"]) {
+	case "SCRAM-SHA-512":
+		options = append(options, kgo.SASL(password.AsSha512Mechanism()))
+	case "SCRAM-SHA-256":
+		options = append(options, kgo.SASL(password.AsSha256Mechanism()))
+	}
+	return options, nil
 }
 
 // tlsConfig has the user's certificate, unless the user has a password.

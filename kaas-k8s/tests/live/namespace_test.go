@@ -24,6 +24,8 @@ const waitTimeout = 3 * time.Minute
 type namespace struct {
 	t    *testing.T
 	name string
+	// login is what client connects with. nil: it is anonymous.
+	login credentials
 }
 
 // newNamespace makes a namespace with the strictest Pod Security. The chart's pods have to run in

@@ -1,12 +1,15 @@
 package live
 
 import (
+	"context"
 	"io"
 	"net"
 	"net/http"
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
@@ -71,9 +74,24 @@ func TestOrdinaryMistakes(t *testing.T) {
 	if len(n.credentialsOf("ada")) > 0 {
 		t.Error("the user has a Secret")
 	}
+
+	t.Log("a password stops working when its user gets ACLs, until they are enforced")
+	hasPassword := func() bool { return strings.Contains(kaas("users list"), "grace") }
+	n.apply(userWithoutACLs("grace", "type: scram-sha-512"))
+	n.eventually("the brokers have the password", hasPassword)
+	password := string(n.credentialsOf("grace")["password"])
+	n.apply(userManifest("grace", "type: scram-sha-512"))
+	n.awaitReason("kafkauser/grace", "ACLsNotEnforced")
+	if hasPassword() {
+		t.Error("the password still works")
+	}
 	n.install(passwordListener, keepForever, usersInConfig, "authorization.type=simple", "broker.minReadySeconds=0")
 	n.awaitReason("kafkauser/ada", "Applied")
 	n.eventually("the user has a Secret", func() bool { return len(n.credentialsOf("ada")) > 0 })
+	n.awaitReason("kafkauser/grace", "Applied")
+	if !hasPassword() || string(n.credentialsOf("grace")["password"]) != password {
+		t.Error("the former password does not work again")
+	}
 	n.ready("payments")
 	n.expectOnlyProbes("payments")
 	setting("payments", "retention.bytes", "9223372036854775807")
@@ -122,6 +140,23 @@ func TestOrdinaryMistakes(t *testing.T) {
 	keepsRetention("kafkatopic/audit")
 	setting("audit", "retention.ms", "-1")
 
+	t.Log("a topic that a producer creates gets no part of a refused manifest")
+	n.apply(resource("KafkaTopic", "typo", "", "{partitions: 6, config: {retention.ms: -1, segmnt.ms: 60000}}"))
+	const message = `{.status.conditions[?(@.type=="Ready")].message}`
+	n.eventually("the status names the key", func() bool { return strings.Contains(n.get("kafkatopic/typo", message), "segmnt.ms") })
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
+	defer cancel()
+	producer := n.client(kgo.AllowAutoTopicCreation(), kgo.UnknownTopicRetries(-1))
+	if err := producer.ProduceSync(ctx, &kgo.Record{Topic: "typo"}).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	n.eventually("the status says what the topic lacks", func() bool {
+		return strings.Contains(n.get("kafkatopic/typo", message), "exists without the partitions and the configuration")
+	})
+	if partitions := len(n.ends(ctx, producer, "typo")); partitions != 1 {
+		t.Errorf("the topic has %d partitions", partitions)
+	}
+
 	kaas("topics create Ledger_V1 --config retention.ms=-1")
 	var generated string
 	n.eventually("the client's topic has a resource", func() bool {
@@ -132,4 +167,36 @@ func TestOrdinaryMistakes(t *testing.T) {
 	n.kubectl("delete", "kafkatopic", generated, "--ignore-not-found")
 	keepsRetention("kafkatopic/ledger")
 	setting("Ledger_V1", "retention.ms", "-1")
+}
+
+// TestMalformedRepositoryURL looks for the URL's password wherever the Jobs of a backup and of a
+// restore report their failure.
+func TestMalformedRepositoryURL(t *testing.T) {
+	testtier.Nightly(t)
+	needRig(t, "runs the rig's image of restic")
+	if os.Getenv("KAAS_LIVE_RESTIC") == "" {
+		t.Skip("the rig has no image of restic")
+	}
+	inParallel(t)
+	const backup = "backup.existingSecret=restic,backup.image.repository=restic,backup.image.tag=test,backup.resources.requests.cpu=10m"
+	for job, start := range map[string]func(n *namespace){
+		"backup": func(n *namespace) {
+			n.install(backup, "backup.schedule=@yearly")
+			n.kubectl("create", "job", "backup", "--from", "cronjob/kaas-backup")
+		},
+		"restore": func(n *namespace) { n.submit(backup + ",backup.restore=latest") },
+	} {
+		n := newNamespace(t, "url-of-"+job)
+		n.kubectl("create", "secret", "generic", "restic", "--from-literal=RESTIC_PASSWORD=for-this-test",
+			"--from-literal=RESTIC_REPOSITORY=rest:http://ada:hidden%zz/word@127.0.0.1:1/")
+		start(n)
+		var log string
+		n.eventually("the "+job+" fails", func() bool {
+			log, _ = n.tryKubectl("logs", "--selector", "app.kubernetes.io/component="+job, "--all-containers", "--ignore-errors", "--tail=-1")
+			return strings.Contains(log, "percent-encode")
+		})
+		if shown := log + n.kubectl("get", "pods,events,kafkaclusters", "-o", "yaml"); strings.Contains(shown, "hidden%") {
+			t.Errorf("the %s shows the password:\n%s", job, shown)
+		}
+	}
 }

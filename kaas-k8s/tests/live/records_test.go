@@ -23,6 +23,13 @@ func (n *namespace) client(options ...kgo.Opt) *kgo.Client {
 	if !onRig() {
 		options = append(options, kgo.Dialer(n.dialForwarded))
 	}
+	if n.login != nil {
+		login, err := n.login.options()
+		if err != nil {
+			n.t.Fatal(err)
+		}
+		options = append(options, login...)
+	}
 	client, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(n.bootstrap())}, options...)...)
 	if err != nil {
 		n.t.Fatal(err)

@@ -77,6 +77,72 @@ func TestUpgradeAndRollback(t *testing.T) {
 	l.end()
 }
 
+const billing = `---
+apiVersion: kaas.rs/v1alpha1
+kind: KafkaUser
+metadata: {name: billing}
+spec:
+  authentication: {type: scram-sha-512}
+  authorization:
+    type: simple
+    acls:
+      - {resource: {type: topic, name: orders}, operations: [Read, Write]}
+      - {resource: {type: group, name: billing}, operations: [Read]}
+`
+
+// TestUpgradeWithProductionValues keeps the previous version's values-production.yaml, which must need
+// no further value. An application with TLS, a password and ACLs writes and reads meanwhile.
+func TestUpgradeWithProductionValues(t *testing.T) {
+	previousChart, previousImage := os.Getenv("KAAS_LIVE_PREVIOUS_CHART"), os.Getenv("KAAS_LIVE_PREVIOUS_IMAGE")
+	if previousChart == "" {
+		t.Skip("no previous version: `make test SUITE=kubernetes-upgrade` builds it from git")
+	}
+	n := newNamespace(t, "upgrade-production")
+	chart, image := os.Getenv("KAAS_LIVE_CHART"), os.Getenv("KAAS_LIVE_IMAGE")
+	upgrade := func(chart, image string) []string {
+		n.applyCRDs(chart)
+		return []string{
+			"upgrade", "--install", "kaas", chart, "--values", filepath.Join(previousChart, "values-production.yaml"), "--set-string", imageValues(image),
+			"--set", strings.Join([]string{smallRequests, sharedStorage(), noSettling, "broker.minReadySeconds=1", "backup.existingSecret=restic"}, ","),
+		}
+	}
+	helm := func(image string, arguments ...string) {
+		t.Helper()
+		t.Log("helm", arguments[0], "to", image)
+		if _, err := run("", "helm", append(arguments, "--namespace", n.name)...); err != nil {
+			t.Fatal(err)
+		}
+		n.kubectl("rollout", "status", "statefulset/kaas", "--timeout", waitTimeout.String())
+		n.allReady(3)
+		if running := n.get("pod/kaas-0", "{.spec.containers[0].image}"); running != image {
+			t.Fatalf("kaas-0 runs %s, want %s", running, image)
+		}
+	}
+	t.Cleanup(func() { n.applyCRDs(chart) })
+	helm(previousImage, upgrade(previousChart, previousImage)...)
+	n.apply(orders + billing)
+	id := n.ready("orders")
+	n.awaitReason("kafkauser/billing", "Applied")
+	n.login = n.credentialsOf("billing")
+	l := n.startLoad(t, "orders")
+	works := func() {
+		t.Helper()
+		l.goesOn()
+		if now := n.ready("orders"); now != id {
+			t.Errorf("the topic's id was %s and is %s", id, now)
+		}
+		if err := n.login.produce("payments"); !isDenial(err) {
+			t.Errorf("a write without an ACL ends with %v", err)
+		}
+	}
+	works()
+	helm(image, upgrade(chart, image)...)
+	works()
+	helm(previousImage, "rollback", "kaas")
+	works()
+	l.end()
+}
+
 // TestOldCRD removes a field from a CRD. The broker serves, and logs the command that restores it.
 func TestOldCRD(t *testing.T) {
 	n := newNamespace(t, "old-crd")

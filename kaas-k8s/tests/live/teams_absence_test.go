@@ -128,16 +128,16 @@ func TestManyTeams(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, team := range teams {
-		(&namespace{t, team}).awaitReason("kafkauser/"+team+".app", "Applied")
+		(&namespace{t: t, name: team}).awaitReason("kafkauser/"+team+".app", "Applied")
 	}
 	revoke := func(team string) time.Duration {
-		(&namespace{t, team}).kubectl("delete", "kafkauser/"+team+".app", "--wait=false")
+		(&namespace{t: t, name: team}).kubectl("delete", "kafkauser/"+team+".app", "--wait=false")
 		began := time.Now()
 		n.eventually("the user of "+team+" is revoked", func() bool { return !slices.Contains(n.allowed(), "User:"+team+".app WRITE "+team+".") })
 		return time.Since(began).Round(100 * time.Millisecond)
 	}
 	quiet := revoke("team-1")
-	flooded, flooding := make(chan error, 1), &namespace{t, "team-0"}
+	flooded, flooding := make(chan error, 1), &namespace{t: t, name: "team-0"}
 	go func() { flooded <- create(floods.String()) }()
 	n.eventually("the flood has begun", func() bool { return flooding.get("kafkauser/team-0.100", "{.metadata.name}") != "" })
 	t.Logf("a revocation took %s, and %s during the flood", quiet, revoke("team-2"))

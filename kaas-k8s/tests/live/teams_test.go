@@ -32,7 +32,7 @@ func TestTeams(t *testing.T) {
 	testtier.Nightly(t)
 	needRig(t, "uses the namespaces of the page, and the chart's default image")
 	inParallelAtOnce(t)
-	n, shop, billing := newNamespace(t, "teams"), &namespace{t, "shop"}, &namespace{t, "billing"}
+	n, shop, billing := newNamespace(t, "teams"), &namespace{t: t, name: "shop"}, &namespace{t: t, name: "billing"}
 	t.Cleanup(func() {
 		if t.Failed() {
 			shop.describe()
@@ -57,8 +57,8 @@ func TestTeams(t *testing.T) {
 	}
 	followThrough("kubectl wait --as bob")
 	id, checkout, totals := shop.ready("shop.orders"), shop.credentialsOf("shop.checkout"), billing.credentialsOf("billing.totals")
-	t.Run("Kafka Streams", func(t *testing.T) { (&namespace{t, n.name}).countWithStreams(totals) })
-	t.Run("attempts", func(t *testing.T) { (&namespace{t, n.name}).tryToGetWhatIsBillings(totals) })
+	t.Run("Kafka Streams", func(t *testing.T) { (&namespace{t: t, name: n.name}).countWithStreams(totals) })
+	t.Run("attempts", func(t *testing.T) { (&namespace{t: t, name: n.name}).tryToGetWhatIsBillings(totals) })
 
 	followThrough("kubectl get --as bob")
 	n.eventually("the sharing has ended", func() bool { return !slices.Contains(n.allowed(), "User:billing.totals READ shop.orders") })
@@ -85,7 +85,7 @@ func (n *namespace) countWithStreams(user credentials) {
 	if _, err := os.Stat(suite); err != nil {
 		n.t.Skip("`make client-suites` builds the application")
 	}
-	billing := &namespace{n.t, "billing"}
+	billing := &namespace{t: n.t, name: "billing"}
 	billing.applyAs("bob", resource("KafkaTopic", "billing.counts", "", "{partitions: 1}"))
 	billing.ready("billing.counts")
 	java := exec.Command("java", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp", suite+"/classes:"+suite+"/libraries/*",
@@ -114,7 +114,7 @@ func (n *namespace) countWithStreams(user credentials) {
 
 // tryToGetWhatIsBillings has the whole release answer the gravest of the attempts in tests/teams.
 func (n *namespace) tryToGetWhatIsBillings(totals credentials) {
-	shop, billing := &namespace{n.t, "shop"}, &namespace{n.t, "billing"}
+	shop, billing := &namespace{t: n.t, name: "shop"}, &namespace{t: n.t, name: "billing"}
 	billing.applyAs("bob", resource("KafkaTopic", "billing.invoices", "", "{partitions: 1}"))
 	id := billing.ready("billing.invoices")
 	n.write("billing.invoices", "secret")
