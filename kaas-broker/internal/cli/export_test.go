@@ -87,6 +87,16 @@ func TestExportRecreatesTheCluster(t *testing.T) {
 	}
 }
 
+func TestExportHasTheSettingsOfEachBroker(t *testing.T) {
+	t.Parallel()
+	sh := clitest.NewShell(t, brokertest.StartCluster(t, 2).Bootstrap()[0])
+	const document = "---\n{apiVersion: v1, kind: ConfigMap, metadata: {annotations: {kaas.rs/broker: '%d'}}, data: {log.cleaner.backoff.ms: %d}}\n"
+	sh.Stdin = fmt.Sprintf(document+document, 1, 10, 2, 11)
+	sh.Expect("apply -f -", 0, "broker 1 changed", "broker 2 changed")
+	sh.Await("diff -f -", 0)
+	sh.Expect("export", 0, `broker: "1" data: log.cleaner.backoff.ms: "10"`, `broker: "2" data: log.cleaner.backoff.ms: "11"`)
+}
+
 func TestDiffShowsEachDrift(t *testing.T) {
 	t.Parallel()
 	_, sh := startWithAuthorizer(t)

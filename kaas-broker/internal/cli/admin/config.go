@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/groupconfig"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/manifest"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 )
 
@@ -323,7 +323,7 @@ func (e ConfigEdit) changes(r Resource, before []Setting) (changes []Change) {
 	for _, key := range slices.Sorted(maps.Keys(e.Set)) {
 		old, known := settings[key]
 		switch value := e.Set[key]; {
-		case old.Sensitive || !known && secretKey.MatchString(key):
+		case old.Sensitive || !known && manifest.IsSecretKey(key):
 			changes = append(changes, Change{Key: key, To: new(Hidden)})
 		case !old.override || old.Value == nil || *old.Value != value:
 			changes = append(changes, Change{Key: key, From: old.Value, To: &value})
@@ -339,7 +339,3 @@ func (e ConfigEdit) changes(r Resource, before []Setting) (changes []Change) {
 	}
 	return changes
 }
-
-// secretKey matches the keys of Kafka's type PASSWORD, for keys that a broker does not describe
-// before they are set.
-var secretKey = regexp.MustCompile(`password|secret|jaas\.config|\.key$|certificate`)

@@ -36,11 +36,6 @@ func sameValue(kind configdef.Type, a, b string) bool {
 	return err == nil && first.Text() == second.Text()
 }
 
-// IsSecret reports whether the value of a key in a manifest must not be printed.
-func IsSecret(subject manifest.Subject, key string) bool {
-	return subject.Definition(key).Type == configdef.TypePassword || secretKey.MatchString(key)
-}
-
 // IsPermanent recognizes the dynamic setting that Apache Kafka 4 gives itself, and refuses to remove
 // while it has eligible leader replicas (KIP-966).
 func IsPermanent(subject manifest.Subject, key string) bool {

@@ -74,7 +74,7 @@ func (c *SettingsChange) compare(present admin.Overrides, wanted map[string]stri
 		if hidden {
 			c.Config[i].From = new(admin.Hidden)
 		}
-		if s.To != nil && (hidden || admin.IsSecret(c.subject, s.Key)) {
+		if s.To != nil && (hidden || manifest.IsSecretKey(s.Key)) {
 			c.Config[i].To = new(admin.Hidden)
 		}
 	}

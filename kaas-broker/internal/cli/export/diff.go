@@ -149,7 +149,7 @@ func (s *State) diffSettings(files manifest.Objects) (all []Difference) {
 			if untouched || slices.Contains(s.secrets[subject], f.Key) {
 				continue
 			}
-			if f.Files != nil && admin.IsSecret(subject, f.Key) {
+			if f.Files != nil && manifest.IsSecretKey(f.Key) {
 				f.Files = new(admin.Hidden)
 			}
 			d.Fields = append(d.Fields, f)

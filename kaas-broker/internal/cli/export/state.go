@@ -29,7 +29,7 @@ type State struct {
 	objects manifest.Objects
 	// secrets are the keys that are set, and whose values the brokers do not reveal.
 	secrets map[manifest.Subject][]string
-	// Omitted names the ACLs and quotas that no manifest can hold.
+	// Omitted names the ACLs, quotas and topic settings that no manifest can hold.
 	Omitted []string
 }
 
@@ -61,7 +61,9 @@ func Read(ctx context.Context, cluster *admin.Client, parts []string) (*State, e
 
 // OfTopics returns the state of topics that have no Error.
 func OfTopics(topics []admin.Topic) *State {
-	return &State{parts: []string{Topics}, objects: manifest.Objects{Topics: topicManifests(topics)}}
+	s := &State{parts: []string{Topics}}
+	s.addTopics(topics)
+	return s
 }
 
 func (s *State) readTopics(ctx context.Context, cluster *admin.Client) error {
@@ -74,19 +76,25 @@ func (s *State) readTopics(ctx context.Context, cluster *admin.Client) error {
 			return fmt.Errorf("%s: %s", t.Name, t.Error)
 		}
 	}
-	s.objects.Topics = topicManifests(topics)
+	s.addTopics(topics)
 	return nil
 }
 
-func topicManifests(topics []admin.Topic) []manifest.Topic {
-	all := make([]manifest.Topic, len(topics))
-	for i, t := range topics {
-		all[i] = manifest.Topic{Name: t.Name, Partitions: int32(len(t.Partitions)), Config: t.Config}
+func (s *State) addTopics(topics []admin.Topic) {
+	for _, t := range topics {
+		declared := manifest.Topic{Name: t.Name, Partitions: int32(len(t.Partitions)), Config: map[string]string{}}
 		if len(t.Partitions) > 0 && len(t.Partitions[0].Replicas) > 1 {
-			all[i].Replicas = int16(len(t.Partitions[0].Replicas))
+			declared.Replicas = int16(len(t.Partitions[0].Replicas))
 		}
+		for _, key := range slices.Sorted(maps.Keys(t.Config)) {
+			if t.Config[key] == admin.Hidden { // Kafka hides the value of a key that it does not know
+				s.Omitted = append(s.Omitted, fmt.Sprintf("%s of topic %s is left out: the broker hides its value", key, t.Name))
+			} else {
+				declared.Config[key] = t.Config[key]
+			}
+		}
+		s.objects.Topics = append(s.objects.Topics, declared)
 	}
-	return all
 }
 
 func (s *State) readSettings(ctx context.Context, cluster *admin.Client) error {

@@ -3,6 +3,7 @@ package manifest
 import (
 	"cmp"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -111,6 +112,18 @@ func (s Subject) Definition(name string) configdef.Definition {
 	}
 }
 
+// secretKey matches the keys of Kafka's type PASSWORD, also those that this release does not know.
+var secretKey = regexp.MustCompile(`password|secret|jaas\.config|\.key$|certificate`)
+
+// IsSecretKey reports whether the value of a setting must not be printed.
+func IsSecretKey(name string) bool {
+	if secretKey.MatchString(name) {
+		return true
+	}
+	key, _ := config.FindRunning(name)
+	return key.Type == configdef.TypePassword
+}
+
 // FormatLimits writes quotas as Settings hold them.
 func FormatLimits(limits map[string]float64) map[string]string {
 	values := make(map[string]string, len(limits))
@@ -130,6 +143,14 @@ func (r *reader) settings(object *yaml.Node) Settings {
 	if s.Subject == (Subject{}) {
 		return s
 	}
+	if data := fields["data"]; data != nil && data.Kind == yaml.ScalarNode { // such as KEY=SECRET, which pairs would quote
+		r.reportf(data, "data", "want fields and not a text; write them below it, each as NAME: VALUE")
+		return s
+	}
+	if hasCutSecret(fields["data"]) {
+		r.reportf(fields["data"], "data", "it has a secret, and a name without a value; write NAME: VALUE with a blank after the colon, and put each value in quotes")
+		return s
+	}
 	seen := map[string]bool{}
 	for key, value := range r.pairs("data", fields["data"]) {
 		field := "data." + key.Value
@@ -140,12 +161,28 @@ func (r *reader) settings(object *yaml.Node) Settings {
 			r.reportf(value, field, "want one value and not %s; write a text in quotes", kindOf(value))
 		case value.ShortTag() == "!!null":
 			r.reportf(key, field, "it has no value; write one in quotes, or remove the line")
+		case IsSecretKey(key.Value): // it is no number, whatever it looks like
+			s.Values[key.Value] = value.Value
 		case !r.ambiguous(field, value):
 			s.Values[key.Value] = r.setting(field, s.Subject, key.Value, value)
 		}
 		seen[key.Value] = true
 	}
 	return s
+}
+
+// hasCutSecret finds the mistakes between braces whose usual problem would quote a secret.
+func hasCutSecret(data *yaml.Node) bool {
+	if data == nil || data.Kind != yaml.MappingNode {
+		return false
+	}
+	var secret, cut bool
+	for i := 0; i+1 < len(data.Content); i += 2 {
+		name, _, _ := strings.Cut(strings.ReplaceAll(data.Content[i].Value, "=", ":"), ":")
+		secret = secret || IsSecretKey(name)
+		cut = cut || bare(data, i)
+	}
+	return secret && cut
 }
 
 // setting reads a value, and expands its unit.

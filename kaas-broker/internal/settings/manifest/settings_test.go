@@ -64,6 +64,19 @@ func TestProblemsOfSettings(t *testing.T) {
 	}
 }
 
+func TestSecretsAreReadAsTextAndNotQuoted(t *testing.T) {
+	objects, problems := manifest.Read("f.yaml", strings.NewReader(configMap("kaas.rs/broker: '0'", "ssl.key.password: 0600, ssl.keystore.password: 1e3")))
+	if want := map[string]string{"ssl.key.password": "0600", "ssl.keystore.password": "1e3"}; len(problems) > 0 || !maps.Equal(objects.Settings[0].Values, want) {
+		t.Errorf("read %+v, with the problems %v", objects, problems)
+	}
+	for _, data := range []string{"{ssl.key.password: hunter,2}", "{ssl.key.password:hunter2}", "{ssl.keystore.key=hunter2}", "ssl.key.password=hunter2"} {
+		text := strings.Replace(configMap("kaas.rs/broker: '0'", ""), "data: {}", "data: "+data, 1)
+		if _, problems := manifest.Read("f.yaml", strings.NewReader(text)); len(problems) != 1 || strings.Contains(problems[0].String(), "hunter") {
+			t.Errorf("%s has the problems %v", data, problems)
+		}
+	}
+}
+
 func FuzzNamesSurviveWriting(f *testing.F) {
 	for _, name := range []string{
 		"ada", "Ada", "no", "null", "~", "1e3", "0600", "2030-01-31", "<<", "a: b", "a, b", "# a", " a ", "'", `"`, `\n`, "a\nb", "a\n", "\t", "---", "{a}",
