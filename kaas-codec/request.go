@@ -28,30 +28,62 @@ func DecodeRequest(h RequestHeader, body []byte) (kmsg.Request, error) {
 
 // DecodeRequest is the function of the same name for the keys and versions of this registry.
 func (r Registry) DecodeRequest(h RequestHeader, body []byte) (kmsg.Request, error) {
-	spec, known := r.Lookup(h.Key)
-	if !known {
-		return nil, fmt.Errorf("key %d version %d: %w", h.Key, h.Version, ErrUnknownKey)
-	}
-	if !spec.Supports(h.Version) {
-		return nil, fmt.Errorf("%s version %d: %w", spec.Name, h.Version, ErrUnsupportedVersion)
-	}
-	if err := guard(spec, h.Version, body); err != nil {
+	checked, err := r.CheckRequest(h, body)
+	if err != nil {
 		return nil, err
 	}
-	request := kmsg.RequestForKey(h.Key)
-	request.SetVersion(h.Version)
-	if err := request.ReadFrom(body); err != nil {
-		return nil, &MalformedError{Key: h.Key, Version: h.Version, Reason: err.Error()}
+	return checked.Decode()
+}
+
+// RequestSize says how much a request asks for, which its length in bytes does not.
+type RequestSize struct {
+	// Rows counts the elements of all arrays, and the unknown tagged fields.
+	Rows int
+	// TextBytes is the length of all strings and unknown tagged fields.
+	TextBytes int
+}
+
+// CheckedRequest is a well-formed request that has not been decoded yet.
+type CheckedRequest struct {
+	RequestSize
+
+	key, version int16
+	body         []byte
+}
+
+// CheckRequest is the first half of DecodeRequest, and has its errors. It allocates nothing, so that
+// a server can reserve memory for a request, or refuse it, before it is decoded.
+func (r Registry) CheckRequest(h RequestHeader, body []byte) (CheckedRequest, error) {
+	spec, known := r.Lookup(h.Key)
+	if !known {
+		return CheckedRequest{}, fmt.Errorf("key %d version %d: %w", h.Key, h.Version, ErrUnknownKey)
+	}
+	if !spec.Supports(h.Version) {
+		return CheckedRequest{}, fmt.Errorf("%s version %d: %w", spec.Name, h.Version, ErrUnsupportedVersion)
+	}
+	size, err := guard(spec, h.Version, body)
+	if err != nil {
+		return CheckedRequest{}, err
+	}
+	return CheckedRequest{RequestSize: size, key: h.Key, version: h.Version, body: body}, nil
+}
+
+// Decode is the second half of DecodeRequest. Its error is a MalformedError.
+func (c CheckedRequest) Decode() (kmsg.Request, error) {
+	request := kmsg.RequestForKey(c.key)
+	request.SetVersion(c.version)
+	if err := request.ReadFrom(c.body); err != nil {
+		return nil, &MalformedError{Key: c.key, Version: c.version, Reason: err.Error()}
 	}
 	readAsKafka(request)
 	return request, nil
 }
 
 // guard checks the body along its schema before anything is allocated for it.
-func guard(spec ApiSpec, version int16, body []byte) error {
+func guard(spec ApiSpec, version int16, body []byte) (RequestSize, error) {
 	schema, described := schemas[spec.Key]
 	if !described {
-		return fmt.Errorf("%s version %d: %w", spec.Name, version, ErrNoSchema)
+		return RequestSize{}, fmt.Errorf("%s version %d: %w", spec.Name, version, ErrNoSchema)
 	}
 	scan := walker{
 		rest:     body,
@@ -61,9 +93,9 @@ func guard(spec ApiSpec, version int16, body []byte) error {
 	}
 	scan.record(schema)
 	if scan.bad != "" {
-		return &MalformedError{Key: spec.Key, Version: version, Reason: scan.bad}
+		return RequestSize{}, &MalformedError{Key: spec.Key, Version: version, Reason: scan.bad}
 	}
-	return nil
+	return scan.size, nil
 }
 
 // readAsKafka mends what kmsg fills in differently for fields that the version

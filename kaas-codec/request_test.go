@@ -220,3 +220,14 @@ func TestMetadataReadsAsKafkaDoes(t *testing.T) {
 		})
 	}
 }
+
+func TestCheckRequestMeasuresRowsAndText(t *testing.T) {
+	request := &kmsg.OffsetFetchRequest{Version: 6, Group: "group", Topics: []kmsg.OffsetFetchRequestTopic{
+		{Topic: "a", Partitions: []int32{1, 2, 3}}, {Topic: "bc"},
+	}}
+	request.UnknownTags.Set(unknownTag, []byte("tag"))
+	checked, err := latest.CheckRequest(codec.RequestHeader{Key: request.Key(), Version: request.Version}, request.AppendTo(nil))
+	if want := (codec.RequestSize{Rows: 6, TextBytes: 11}); err != nil || checked.RequestSize != want {
+		t.Errorf("got %+v and %v, want %+v", checked.RequestSize, err, want)
+	}
+}

@@ -38,6 +38,7 @@ type walker struct {
 	flexible bool
 	// budget is the memory, in bytes, that decoding may still take.
 	budget int64
+	size   RequestSize
 	bad    string
 }
 
@@ -85,6 +86,7 @@ func (w *walker) text(f *field) {
 	}
 	// kmsg copies strings, and keeps nullable ones behind a pointer.
 	w.spend(int64(len(value)))
+	w.size.TextBytes += len(value)
 }
 
 // nullableText returns the bytes of a string, and false for null. Any negative
@@ -129,6 +131,7 @@ func (w *walker) array(f *field) {
 		return
 	}
 	w.spend(int64(count) * cost(f.of))
+	w.size.Rows += count
 	if f.kind == values && f.of[0].kind.size() > 0 {
 		w.take(count * least)
 		return
@@ -182,6 +185,8 @@ func (w *walker) tags(fields []field) {
 		if known == nil {
 			w.take(int(size))
 			w.spend(tagCost)
+			w.size.Rows++
+			w.size.TextBytes += int(size)
 			continue
 		}
 		if int(size) > len(w.rest) {
@@ -199,7 +204,7 @@ func (w *walker) tag(f *field, content []byte) {
 		w.fail("tagged field " + f.name + ": not of this version")
 		return
 	}
-	inner := walker{rest: content, version: w.version, flexible: w.flexible, budget: w.budget}
+	inner := walker{rest: content, version: w.version, flexible: w.flexible, budget: w.budget, size: w.size}
 	if f.kind == object {
 		inner.record(f.of)
 	} else {
@@ -209,6 +214,7 @@ func (w *walker) tag(f *field, content []byte) {
 		inner.fail("longer than its content")
 	}
 	w.budget = inner.budget
+	w.size = inner.size
 	if inner.bad != "" {
 		w.fail("tagged field " + f.name + ": " + inner.bad)
 	}
