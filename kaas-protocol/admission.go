@@ -7,6 +7,8 @@ import (
 	"net"
 	"net/netip"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"golang.org/x/time/rate"
 )
@@ -14,6 +16,12 @@ import (
 // errTooManyOfIP refuses a connection of an address that has as many as it may have (Kafka's
 // TooManyConnectionsException).
 var errTooManyOfIP = errors.New("too many connections of one address")
+
+// The memory of a connection's goroutines and buffers, and what TLS adds.
+const (
+	connectionMemory = 32 << 10
+	tlsMemory        = 32 << 10
+)
 
 // admission counts connections. Over a total an acceptor waits, over a bound per address the
 // connection is closed, as in Kafka's ConnectionQuotas.
@@ -27,10 +35,18 @@ type admission struct {
 	all       int
 	listeners map[*listener]int
 	addresses map[netip.Addr]int
+
+	memory func() int64 // Config.ConnectionMemory
+	bytes  atomic.Int64 // of all connections
+	short  time.Time    // when one last waited for memory
 }
 
-func newAdmission(limits Limits) *admission {
+func newAdmission(limits Limits, memory func() int64) *admission {
+	if memory == nil {
+		memory = func() int64 { return math.MaxInt64 }
+	}
 	a := &admission{
+		memory:    memory,
 		freed:     make(chan struct{}),
 		listeners: make(map[*listener]int),
 		addresses: make(map[netip.Addr]int),
@@ -147,8 +163,12 @@ func (a *admission) forgetAddress(address netip.Addr) {
 // takePlace waits until the totals allow one more connection and counts it.
 func (a *admission) takePlace(ctx context.Context, l *listener) error {
 	for {
+		memory := a.memory()
 		a.mutex.Lock()
-		if a.all < a.total && a.listeners[l] < l.maxConnections() {
+		if a.bytes.Load()+l.connectionBytes() > memory {
+			a.short = time.Now()
+		} else if a.all < a.total && a.listeners[l] < l.maxConnections() {
+			a.bytes.Add(l.connectionBytes())
 			a.all++
 			a.listeners[l]++
 			a.mutex.Unlock()
@@ -159,6 +179,7 @@ func (a *admission) takePlace(ctx context.Context, l *listener) error {
 		l.full()
 		select {
 		case <-freed:
+		case <-time.After(lookInterval): // other users of the memory may have freed some
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -170,9 +191,23 @@ func (a *admission) leave(l *listener, address netip.Addr) {
 	a.forgetAddress(address)
 	a.mutex.Lock()
 	defer a.mutex.Unlock()
+	a.bytes.Add(-l.connectionBytes())
 	a.all--
 	a.listeners[l]--
 	a.wakeLocked()
+}
+
+func (a *admission) memoryState() (bytes int64, short time.Time) {
+	a.mutex.Lock()
+	defer a.mutex.Unlock()
+	return a.bytes.Load(), a.short
+}
+
+func (l *listener) connectionBytes() int64 {
+	if l.certificates != nil {
+		return connectionReserve + connectionMemory + tlsMemory
+	}
+	return connectionReserve + connectionMemory
 }
 
 // addressOf is the IP address of a peer, the zero Addr when the transport has none.

@@ -2,7 +2,7 @@ package protocol
 
 import (
 	"context"
-	"errors"
+	"math"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -74,8 +74,8 @@ type Request struct {
 func (r *Request) Forget() {
 	r.Message = nil
 	if x := r.exchange; x != nil {
-		x.server.release(x.charged)
-		x.charged, x.frame = charge{}, nil
+		x.charged.release()
+		x.frame = nil
 	}
 }
 
@@ -88,47 +88,66 @@ func (r *Request) Mute(d time.Duration) {
 	}
 }
 
-// chargeTimeout is how long an answer waits for memory: as long as clients wait for it by default
-// (request.timeout.ms).
-const chargeTimeout = 30 * time.Second
-
-// ErrNoRoom means that Request.Charge timed out waiting for memory.
-var ErrNoRoom = errors.New("not enough memory for so large a response beside the others")
-
-// Charge reserves memory for the response from Limits.TotalPlainBytes until the response is sent,
-// and waits up to 30 s for it. Call it before building a response that is much larger than its
-// request, or many slow clients could exhaust the memory. Only a FinishFunc may call it, and not
-// concurrently. On an error, ErrNoRoom or the context's cause, nothing is reserved.
+// Charge reserves memory for the response until it is sent, and waits up to 30 s for it. Call it
+// before building a response that is larger than its request. A response that was not charged is
+// dropped with its connection if other clients' unread responses leave no memory for it. Only a
+// FinishFunc may call it, and not concurrently. On an error, ErrNoRoom or the context's cause,
+// nothing is reserved.
 func (r *Request) Charge(ctx context.Context, bytes int64) error {
-	x := r.exchange
-	if x == nil {
+	if r.exchange == nil {
 		return nil
 	}
-	if waiter := x.server.plain.reserveMore(x.charged.plain.waited, bytes); waiter != nil {
-		timeout := time.NewTimer(chargeTimeout)
-		defer timeout.Stop()
-		err := ErrNoRoom
-		select {
-		case <-waiter.granted:
-			err = nil
-		case <-ctx.Done():
-			err = context.Cause(ctx)
-		case <-timeout.C:
-		}
-		if err != nil {
-			x.server.plain.cancel(waiter)
-			return err
-		}
+	return r.exchange.charged.growResponse(ctx, bytes)
+}
+
+// MaxCharge is the most that Charge can still reserve for this request. It refuses more at once.
+func (r *Request) MaxCharge() int64 {
+	if r.exchange == nil {
+		return math.MaxInt64
 	}
-	x.charged.plain.add(bytes)
-	return nil
+	return r.exchange.charged.left()
 }
 
 // Refund releases bytes that Charge has reserved and the response does not need. Only a FinishFunc
 // may call it, and not concurrently.
 func (r *Request) Refund(bytes int64) {
-	if x := r.exchange; x != nil && bytes > 0 {
-		x.server.plain.release(share{bytes, bytes})
-		x.charged.plain.add(-bytes)
+	if r.exchange != nil && bytes > 0 {
+		r.exchange.charged.shrink(bytes)
 	}
+}
+
+// MemoryWanted is closed when other requests have waited a second for memory that this one holds. A
+// long poll should then respond with what it has. It is nil for a request that keeps nobody out.
+func (r *Request) MemoryWanted() <-chan struct{} {
+	if r.exchange == nil || r.exchange.charged.budgeted == 0 {
+		return nil
+	}
+	return r.exchange.charged.budget.whenWanted()
+}
+
+// maxQueueTime is the request timeout of the least tolerant clients. Most have three times as much.
+const maxQueueTime = 10 * time.Second
+
+// Overdue reports whether the request has queued for so long that its client is about to time out. A
+// handler whose response may be empty, such as that of Fetch, should then skip its work. The
+// connection's next request may queue twice as long, so that each client is served now and then. Only
+// a FinishFunc may call it, once.
+func (r *Request) Overdue() bool {
+	if r.exchange == nil {
+		return false
+	}
+	c, limit := r.exchange.charged.connection, maxQueueTime
+	if c.wasOverdue {
+		limit *= 2
+	}
+	c.wasOverdue = r.Queued() > limit
+	return c.wasOverdue
+}
+
+// Queued is for how long the request has waited for the memory to decode it, and for its turns.
+func (r *Request) Queued() time.Duration {
+	if r.exchange == nil {
+		return 0
+	}
+	return time.Duration(r.exchange.turn.waited.Load())
 }

@@ -3,7 +3,6 @@ package protocol
 import (
 	"context"
 	"encoding/binary"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -18,11 +17,13 @@ import (
 func (l *saslSession) expectsBareToken() bool { return l.underWay() && l.bare }
 
 // startBareToken starts the SaslAuthenticate request that a frame stands for.
-func (c *connection) startBareToken(ctx context.Context, token []byte, charged charge) {
+func (c *connection) startBareToken(ctx context.Context, x *exchange) {
 	message := kmsg.NewPtrSASLAuthenticateRequest()
-	message.SASLAuthBytes = token
-	x := c.newExchange(c.server.gate.rows[keySaslAuthenticate], codec.RequestHeader{Key: keySaslAuthenticate}, message, token, time.Now())
-	x.charged, x.bare = charged, true
+	message.SASLAuthBytes = x.frame
+	x.row = c.server.gate.rows[keySaslAuthenticate]
+	x.request.Header = codec.RequestHeader{Key: keySaslAuthenticate}
+	x.request.Message = message
+	x.bare = true
 	c.start(ctx, x)
 }
 

@@ -27,6 +27,10 @@ type Config struct {
 	CurrentFeatures func() (features []Feature, epoch int64)
 	// Limits restrict the resources that clients can use. Zero fields mean the default.
 	Limits Limits
+	// ConnectionMemory returns how many bytes all connections may take now. Further ones wait to be
+	// accepted. A connection takes 64 KiB, or 96 KiB with TLS, of which 32 KiB are for its requests.
+	// It must not block. nil: no limit.
+	ConnectionMemory func() int64
 	// Quotas throttle clients before their requests are read. It may be nil.
 	Quotas Quotas
 	// AuthenticationFailed is called when a connection has ended because its TLS handshake or its
@@ -163,19 +167,22 @@ type Limits struct {
 	// InFlightBytes limits the bytes of one connection's unanswered requests. A single request is
 	// always admitted. Default 16 MiB, about three times five requests of 1 MiB.
 	InFlightBytes int64
-	// TotalInFlightBytes limits the bytes of all unanswered Produce requests, as Kafka's
-	// queued.max.request.bytes. A partly received request counts with up to 16 times the bytes that
-	// have arrived. Two exceptions prevent a deadlock: one request may exceed the limit when all
-	// others are waiting for memory, so MaxRequestBytes may be larger; and the first 64 KiB of a
-	// connection's unanswered requests are always admitted. Beside a request that exceeds the
-	// limit, much smaller ones may take another eighth of it. Default 48 MiB, which a disk writes
-	// in about 30 ms.
+	// TotalInFlightBytes limits the memory of all unanswered Produce requests, as Kafka's
+	// queued.max.request.bytes. A request counts with its frame, 1 KiB for each entry of its lists, and
+	// four times its strings. A partly received one counts with up to 32 times the bytes that have
+	// arrived. The first 32 KiB of a connection's requests are its own, and do not count. One request
+	// may exceed the limit when all others are waiting for memory, and much smaller ones may then take
+	// another eighth. Default 48 MiB, which a disk writes in about 30 ms.
 	TotalInFlightBytes int64
-	// TotalPlainBytes is the same limit for all other requests, which may wait for a long time.
-	// Their first 64 KiB are always admitted. A larger request other than Fetch counts with 32
-	// times its size while it is handled. Large responses count too (Request.Charge). Default 576
-	// MiB: the largest request plus 64 MiB.
+	// TotalPlainBytes is the same limit for all other requests, which may wait for a long time, and
+	// for responses (Request.Charge). A request that needs more than both limits together closes its
+	// connection at once. Default 208 MiB.
 	TotalPlainBytes int64
+	// Turns is how many requests and TLS handshakes compute at once. Set it to the number of cores,
+	// and GOMAXPROCS higher, so that the rest of the process runs without delay under any load.
+	// Handlers must then mark their waits with Pause: one that does not keeps its turn for up to 15
+	// ms. Default: requests take no turns, and handshakes get a quarter of GOMAXPROCS, from one to four.
+	Turns int
 	// SendBufferBytes is the size of each connection's send buffer in the kernel, as Kafka's
 	// socket.send.buffer.bytes. A small buffer makes sendfile faster over loopback, but limits a
 	// connection to this many bytes per round trip. Default: the system's.
@@ -188,7 +195,6 @@ type Limits struct {
 	// KiB. While other requests wait for TotalInFlightBytes, a body that stalls for a second or two
 	// closes its connection. Default 30 s.
 	ReceiveTimeout time.Duration
-	// HandshakeTimeout bounds the TLS handshake, including its wait for others: only a quarter of
-	// GOMAXPROCS handshakes compute at once, from one to four. Default 30 s.
+	// HandshakeTimeout bounds the TLS handshake, including its wait for Turns. Default 30 s.
 	HandshakeTimeout time.Duration
 }

@@ -60,6 +60,8 @@ type connection struct {
 	begun     [2]uint64     // bit n: a request of key n has come
 	unread    *bufio.Reader // what has been read from the stream
 
+	wasOverdue bool // the last result of Request.Overdue; only the writer uses it
+
 	reasoned sync.Once
 	reason   error       // set once, by because
 	ending   atomic.Bool // there is a reason
@@ -67,19 +69,19 @@ type connection struct {
 
 // exchange is one request from its start to its answer.
 type exchange struct {
-	server    *Server
-	socket    *socket
-	pipeline  *pipeline
-	watchdog  *watchdog // of the writer that finishes it
-	request   Request
-	row       *row
-	finish    FinishFunc
-	frame     []byte
-	charged   charge
-	sent      int64 // bytes of the response
-	pipelined bool
-	bare      bool       // a token without Kafka's headers; so is its answer
-	span      trace.Span // nil without a tracer
+	server   *Server
+	socket   *socket
+	pipeline *pipeline
+	watchdog *watchdog // of the writer that finishes it
+	request  Request
+	row      *row
+	finish   FinishFunc
+	frame    []byte
+	charged  charge
+	turn     requestTurn
+	sent     int64      // bytes of the response
+	bare     bool       // a token without Kafka's headers; so is its answer
+	span     trace.Span // nil without a tracer
 }
 
 // serve runs the connection until it has ended. It is the reader goroutine.

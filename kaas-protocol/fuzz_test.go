@@ -44,7 +44,11 @@ func FuzzGate(f *testing.F) {
 		if chosen.allowedBeforeAuth() && header.Key != keyAPIVersions && header.Key != keySaslHandshake && header.Key != keySaslAuthenticate {
 			t.Fatalf("%s passed before authentication", chosen.spec.Name)
 		}
-		message, err := g.decode(chosen, header, body)
+		checked, err := g.check(chosen, header, body)
+		if err != nil {
+			return
+		}
+		message, err := g.decode(chosen, checked)
 		if err != nil || header.Key != keyAPIVersions {
 			return
 		}

@@ -92,12 +92,20 @@ func (g *gate) find(frame []byte) (*row, codec.RequestHeader, []byte, error) {
 	}
 }
 
-// decode reads the body for a row. ApiVersions at a version that is not served has no body to read.
-func (g *gate) decode(chosen *row, header codec.RequestHeader, body []byte) (kmsg.Request, error) {
+// check measures the body for a row. ApiVersions at a version that is not served has no body to read.
+func (g *gate) check(chosen *row, header codec.RequestHeader, body []byte) (codec.CheckedRequest, error) {
+	if chosen == g.refusedVersion {
+		return codec.CheckedRequest{}, nil
+	}
+	return codec.Latest().CheckRequest(header, body)
+}
+
+// decode reads what check has returned for the row.
+func (g *gate) decode(chosen *row, checked codec.CheckedRequest) (kmsg.Request, error) {
 	if chosen == g.refusedVersion {
 		return nil, nil
 	}
-	return codec.Latest().DecodeRequest(header, body)
+	return checked.Decode()
 }
 
 // allowedBeforeAuth reports whether clients may send this request before authentication.

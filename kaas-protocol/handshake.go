@@ -18,7 +18,8 @@ type tlsSocket struct {
 
 	// Only the handshake changes these.
 	await   func(begun bool) error // nil outside the handshake
-	turns   *handshakeTurns
+	turns   *turns
+	work    work
 	begun   bool // the ClientHello is complete
 	holding bool
 	refused error // why the wait for a turn has ended
@@ -39,7 +40,7 @@ func (c *connection) handshake(ctx context.Context, encrypted *tls.Conn) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, c.server.limits.HandshakeTimeout, errHandshakeQueue)
 	defer cancel()
 	s := encrypted.NetConn().(*tlsSocket)
-	s.await = func(begun bool) error { return c.awaitTurn(ctx, begun) }
+	s.await = func(begun bool) error { return c.awaitTurn(ctx, &s.work, begun) }
 	err := encrypted.HandshakeContext(ctx)
 	s.endTurn()
 	s.await = nil
@@ -49,12 +50,12 @@ func (c *connection) handshake(ctx context.Context, encrypted *tls.Conn) error {
 	return fmt.Errorf("%w: %w", errHandshake, err)
 }
 
-func (c *connection) awaitTurn(ctx context.Context, begun bool) (err error) {
-	turn := c.server.handshakes.request(begun)
-	for granted := false; !granted && err == nil; {
+func (c *connection) awaitTurn(ctx context.Context, w *work, begun bool) (err error) {
+	turn := c.server.turns.ask(w)
+	for turn != nil && err == nil {
 		select {
-		case <-turn.granted:
-			granted = true
+		case <-turn:
+			turn = nil
 		case <-ctx.Done():
 			err = context.Cause(ctx)
 		case <-c.server.draining:
@@ -67,7 +68,7 @@ func (c *connection) awaitTurn(ctx context.Context, begun bool) (err error) {
 		}
 	}
 	if err != nil {
-		c.server.handshakes.cancel(turn)
+		c.server.turns.leave(w)
 	}
 	return err
 }
@@ -86,7 +87,7 @@ func (s *tlsSocket) beginTurn() error {
 func (s *tlsSocket) endTurn() {
 	if s.holding {
 		s.holding = false
-		s.turns.release()
+		s.turns.leave(&s.work)
 	}
 }
 

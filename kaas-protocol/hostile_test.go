@@ -212,10 +212,7 @@ func TestParkedRequestsKeepNoProducerOut(t *testing.T) {
 		APIs:   []protocol.API{park.api(), produce(nil)},
 		Limits: protocol.Limits{TotalInFlightBytes: int64(limit), TotalPlainBytes: int64(limit), MaxRequestBytes: limit},
 	})
-	wide := fetchRequest()
-	for range 60_000 {
-		wide.Topics = append(wide.Topics, kmsg.FetchRequestTopic{Topic: "a topic"})
-	}
+	wide := wideFetch(1000)
 	for range 10 {
 		client := dial(t, server)
 		go func() { _, _ = client.conn.Write(frame(wide, 1)) }() // some have to wait for memory

@@ -34,6 +34,8 @@ type meters struct {
 	codes       metric.Int64Counter
 	panics      metric.Int64Counter
 	throttled   metric.Float64Counter
+	queued      metric.Float64Counter
+	expired     metric.Int64Counter
 	received    metric.Int64Counter
 	sent        metric.Int64Counter
 	software    metric.Int64Counter
@@ -59,6 +61,7 @@ func newMeters(provider metric.MeterProvider) (*meters, error) {
 	m.errors = b.count("kaas.request.errors", "{request}", "Requests that closed their connection, by API and reason.")
 	m.codes = b.count("kaas.response.errors", "{error}", "Error codes in responses, one for each request or partition, by API and error.")
 	m.panics = b.count("kaas.request.panics", "{panic}", "Panics in handlers, by API.")
+	m.expired = b.count("kaas.request.turns.expired", "{turn}", "Requests that computed or blocked for so long that others were let in beside them, by API.")
 	m.received = b.count("kaas.network.received", "By", "Bytes of requests, by API.")
 	m.sent = b.count("kaas.network.sent", "By", "Bytes of responses, by API.")
 	m.software = b.count("kaas.client.software", "{connection}", "ApiVersions requests by client software name and version.")
@@ -77,6 +80,11 @@ func newMeters(provider metric.MeterProvider) (*meters, error) {
 	b.other(func(meter metric.Meter) (err error) {
 		m.throttled, err = meter.Float64Counter("kaas.request.throttle", metric.WithUnit("s"),
 			metric.WithDescription("Time for which connections were throttled by a quota, by API."))
+		return err
+	})
+	b.other(func(meter metric.Meter) (err error) {
+		m.queued, err = meter.Float64Counter("kaas.request.queue", metric.WithUnit("s"),
+			metric.WithDescription("Time for which requests waited for CPU or memory, by API."))
 		return err
 	})
 	return m, b.err
@@ -154,6 +162,15 @@ func (a *apiMeter) answered(ctx context.Context, took time.Duration, sent int64,
 		a.meters.throttled.Add(ctx, throttle.Seconds(), a.add...)
 	}
 }
+
+// queued leaves out waits that are too short to matter, so that most requests record nothing.
+func (a *apiMeter) queued(ctx context.Context, waited time.Duration) {
+	if waited >= time.Millisecond {
+		a.meters.queued.Add(ctx, waited.Seconds(), a.add...)
+	}
+}
+
+func (a *apiMeter) turnExpired(ctx context.Context) { a.meters.expired.Add(ctx, 1, a.add...) }
 
 // countErrors counts the errors in a response.
 func (a *apiMeter) countErrors(ctx context.Context, response kmsg.Response) {

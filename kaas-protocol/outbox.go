@@ -16,6 +16,10 @@ const (
 	// stagingBytes is the size of the buffer in which envelope pieces and small sections travel
 	// together.
 	stagingBytes = 128 << 10
+	// leastStagingBytes replaces it while memory is short. It is part of a connection's memory.
+	leastStagingBytes = 8 << 10
+	// responseCopies is how often a response is in memory while it is sent: as a message, and encoded.
+	responseCopies = 2
 	// copiedSection is the size up to which copying a section into the staging buffer is cheaper
 	// than a system call of its own.
 	copiedSection = 32 << 10
@@ -42,7 +46,8 @@ type outbox struct {
 
 // send encodes a reply and sends it whole; anything less is an error, after which the stream is of
 // no use.
-func (o *outbox) send(header codec.RequestHeader, reply Reply) (int64, error) {
+func (o *outbox) send(x *exchange, reply Reply) (int64, error) {
+	header := x.request.Header
 	pool := &o.connection.server.buffers.envelopes
 	kept, found := pool.Get().(*[]byte)
 	if !found {
@@ -65,15 +70,33 @@ func (o *outbox) send(header codec.RequestHeader, reply Reply) (int64, error) {
 	if *kept == nil {
 		return 0, errors.New("response is too large for a frame")
 	}
+	x.turn.end() // the client decides how long the rest takes
+	if err := x.charged.cover(int64(len(*kept)) * responseCopies); err != nil {
+		return 0, err
+	}
+	staged := len(cuts) > 0 && x.charged.tryBudget(stagingBytes)
+	if pace := x.charged.pace(); pace != nil {
+		o.connection.socket.pace.Store(pace)
+		defer o.connection.socket.pace.Store(nil)
+	}
 	if len(cuts) == 0 {
 		n, err := o.connection.stream.Write(*kept)
 		return int64(n), sendFailure(err)
 	}
-	return o.splice(*kept, cuts, reply)
+	if !staged {
+		return o.splice(*kept, cuts, reply, make([]byte, 0, leastStagingBytes))
+	}
+	stagings := &o.connection.server.buffers.staging
+	buffer, found := stagings.Get().(*[stagingBytes]byte)
+	if !found {
+		buffer = new([stagingBytes]byte)
+	}
+	defer stagings.Put(buffer)
+	return o.splice(*kept, cuts, reply, buffer[:0])
 }
 
 // splice sends the pieces of an envelope with the sections in their places.
-func (o *outbox) splice(envelope []byte, cuts []codec.FetchCut, reply Reply) (int64, error) {
+func (o *outbox) splice(envelope []byte, cuts []codec.FetchCut, reply Reply, buffer []byte) (int64, error) {
 	total := int64(len(envelope))
 	for _, cut := range cuts {
 		total += reply.section(cut.Topic, cut.Partition).Size()
@@ -81,13 +104,7 @@ func (o *outbox) splice(envelope []byte, cuts []codec.FetchCut, reply Reply) (in
 	if total > math.MaxInt32 {
 		return 0, fmt.Errorf("response of %d bytes is too large for a frame", total)
 	}
-	pool := &o.connection.server.buffers.staging
-	buffer, found := pool.Get().(*[stagingBytes]byte)
-	if !found {
-		buffer = new([stagingBytes]byte)
-	}
-	defer pool.Put(buffer)
-	s := stage{outbox: o, buffer: buffer[:0]}
+	s := stage{outbox: o, buffer: buffer}
 	o.sections = reply.Sections
 	defer func() { o.sections = nil }()
 	sent := 0

@@ -55,7 +55,7 @@ func TestOnlyTheLastPieceOfARequestOvertakes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const (
 			large, nextLarge, medium, small = 1, 2, 3, 4 // correlation IDs
-			// A frame is charged in pieces that end at 64 KiB, 1 MiB and 16 MiB.
+			// A frame is charged in pieces that end at 32 KiB, 1 MiB and 32 MiB.
 			withinSecondPiece = 512 << 10
 		)
 		started, answer := make(chan int32, 10), make(chan struct{})
@@ -92,8 +92,8 @@ func TestSmallRequestStopsWaitingOnceItIsTheOnlyOne(t *testing.T) {
 		expectStarted(t, started, large)
 
 		c := m.dial(t)
-		c.send(fetchRequest())
-		c.offer(frame(produceRequest(0, 64<<10-len(frame(produceRequest(0, 0), small))), small))
+		c.send(wideFetch(4))
+		c.offer(frame(produceRequest(0, 29<<10), small))
 		expectStarted(t, started)
 
 		fetches.let <- protocol.Reply{}
@@ -102,7 +102,7 @@ func TestSmallRequestStopsWaitingOnceItIsTheOnlyOne(t *testing.T) {
 	})
 }
 
-func TestEachConnectionHas64KiBWithoutQueuing(t *testing.T) {
+func TestEachConnectionHas32KiBWithoutQueuing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		started, answer := make(chan int32, 10), make(chan struct{})
 		small, large := heldProduce(started, answer), heldProduce(started, nil)
@@ -119,7 +119,7 @@ func TestEachConnectionHas64KiBWithoutQueuing(t *testing.T) {
 
 		var requests []byte
 		for id := range int32(6) {
-			requests = append(requests, frame(produceRequest(0, 20<<10), id+1)...)
+			requests = append(requests, frame(produceRequest(0, 8<<10), id+1)...)
 		}
 		m.dial(t).offer(requests)
 		expectStarted(t, started, 1, 2, 3)

@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"slices"
 	"sync"
 	"time"
 )
@@ -17,19 +18,11 @@ const (
 // pace watches how fast a client takes one answer. Only the time in writes counts, because the
 // client is not to blame for encoding or file reads. A nil pace is not in a hurry.
 type pace struct {
-	budget *budget // of which the request holds bytes
+	budgets []*budget // of which the request holds bytes
 
 	mutex  sync.Mutex // TLS also writes what reading asks for
 	waited time.Duration
 	taken  int // bytes in that time
-}
-
-// newPace is nil for an answer that holds no more than every request may.
-func newPace(budget *budget, kept int64) *pace {
-	if kept <= smallRequest {
-		return nil
-	}
-	return &pace{budget: budget}
 }
 
 // add records a write.
@@ -52,5 +45,5 @@ func (p *pace) fastEnough() bool {
 	}
 	slow := float64(p.taken) < sendFloor*p.waited.Seconds()
 	p.waited, p.taken = 0, 0
-	return !slow || !p.budget.pressed(lookInterval)
+	return !slow || !slices.ContainsFunc(p.budgets, (*budget).pressed)
 }

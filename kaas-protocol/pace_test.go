@@ -30,10 +30,10 @@ func TestPaceCountsOnlyTheTimeThatTheClientTakes(t *testing.T) {
 					}
 				}()
 				full := &budget{limit: 1}
-				full.reserve(1)
-				full.reserve(1)
+				full.reserve(0, 1, false)
+				full.reserve(0, 1, false)
 				s := newSocket(ours, time.Minute)
-				s.pace.Store(newPace(full, smallRequest+1))
+				s.pace.Store(&pace{budgets: []*budget{full}})
 				var err error
 				for i := 0; i < 10 && err == nil; i++ {
 					time.Sleep(c.broker)

@@ -18,6 +18,7 @@ type pipeline struct {
 	requests   int
 	barriers   int // outstanding requests that are not pipelined
 	bytes      int64
+	reserved   int64 // of connectionReserve
 	mutedUntil time.Time
 	lastActive time.Time
 	activity   activity
@@ -58,11 +59,21 @@ func (p *pipeline) hasCapacity(size int) readiness {
 	return readiness{ready: p.requests == 0 || p.bytes+int64(size) <= p.maxBytes}
 }
 
-// staysSmall reports whether at most smallRequest bytes are outstanding with size more.
-func (p *pipeline) staysSmall(size int64) bool {
+// takeReserve takes bytes of the connection's reserve, if they are free.
+func (p *pipeline) takeReserve(bytes int64) bool {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
-	return p.bytes+size <= smallRequest
+	if p.reserved+bytes > connectionReserve {
+		return false
+	}
+	p.reserved += bytes
+	return true
+}
+
+func (p *pipeline) returnReserve(bytes int64) {
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	p.reserved -= bytes
 }
 
 // unmuted reports whether the connection is not muted.
@@ -87,7 +98,7 @@ func (p *pipeline) begin(x *exchange) {
 	defer p.mutex.Unlock()
 	p.requests++
 	p.bytes += int64(x.request.Size)
-	if !x.pipelined {
+	if !x.row.Pipelined {
 		p.barriers++
 	}
 }
@@ -97,7 +108,7 @@ func (p *pipeline) end(x *exchange, now time.Time) {
 	p.mutex.Lock()
 	p.requests--
 	p.bytes -= int64(x.request.Size)
-	if !x.pipelined {
+	if !x.row.Pipelined {
 		p.barriers--
 	}
 	p.lastActive = now

@@ -27,34 +27,35 @@ type Quotas interface {
 const keySize = 2
 
 // holdBack leaves a request in the socket, where it takes no memory, until the connection is no
-// longer muted; the first one of each key for as long as the quotas say.
-func (c *connection) holdBack(ctx context.Context, in *receiver, size int) error {
+// longer muted; the first one of each key for as long as the quotas say. It returns the request's
+// key, or -1 if it has none.
+func (c *connection) holdBack(ctx context.Context, in *receiver, size int) (key int16, err error) {
 	// The reader may have been waiting for this request when the mute began.
 	if err := c.wait(ctx, c.pipeline.unmuted, true); err != nil {
-		return err
+		return -1, err
 	}
-	quotas := c.server.config.Quotas
-	if quotas == nil || size < keySize {
-		return nil
+	if size < keySize {
+		return -1, nil
 	}
 	in.budget = c.server.records
 	if err := in.expectBody(keySize); err != nil {
-		return err
+		return -1, err
 	}
 	head, err := in.buffered.Peek(keySize)
 	if err != nil {
-		return readFailure(err)
+		return -1, readFailure(err)
 	}
-	key := int16(binary.BigEndian.Uint16(head))
-	if !c.first(key) || !c.public.authenticated(time.Now()) {
-		return nil
+	key = int16(binary.BigEndian.Uint16(head))
+	quotas := c.server.config.Quotas
+	if quotas == nil || !c.first(key) || !c.public.authenticated(time.Now()) {
+		return key, nil
 	}
 	hold := quotas.Hold(c.public, key)
 	if hold <= 0 {
-		return nil
+		return key, nil
 	}
 	c.pipeline.mute(hold)
-	return c.wait(ctx, c.pipeline.unmuted, true)
+	return key, c.wait(ctx, c.pipeline.unmuted, true)
 }
 
 // first notes a request and reports whether the connection has had none of its key.

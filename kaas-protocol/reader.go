@@ -4,10 +4,9 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-codec"
 )
@@ -15,6 +14,9 @@ import (
 // readBuffer holds a size prefix and most requests, so that one read of the socket takes them
 // whole.
 const readBuffer = 4 << 10
+
+// errTooPlain refuses a request above Limits.MaxPlainBytes.
+var errTooPlain = errors.New("request is too large for its kind")
 
 // refusedError is a request that the gate does not let in: the connection is closed.
 type refusedError struct {
@@ -36,13 +38,13 @@ func (c *connection) readLoop(ctx context.Context) error {
 		if err := c.wait(ctx, c.mayRead, true); err != nil {
 			return err
 		}
-		frame, charged, err := c.readFrame(ctx, &in)
-		if err != nil {
+		x := &exchange{server: c.server, socket: c.socket, pipeline: c.pipeline}
+		if err := c.readFrame(ctx, &in, x); err != nil {
 			return err
 		}
-		if err := c.dispatch(ctx, frame, &charged); err != nil {
-			c.server.release(charged)
-			c.countRefusal(ctx, err, len(frame))
+		if err := c.dispatch(ctx, x); err != nil {
+			x.charged.release()
+			c.countRefusal(ctx, err, len(x.frame))
 			return err
 		}
 	}
@@ -59,32 +61,41 @@ func (c *connection) mayRead(now time.Time) readiness {
 	return c.pipeline.mayRead(now)
 }
 
-// readFrame reads one frame, whose bytes are charged to the budgets.
-func (c *connection) readFrame(ctx context.Context, in *receiver) ([]byte, charge, error) {
-	limit := c.server.limits.MaxRequestBytes
+// readFrame reads and charges the frame of x.
+func (c *connection) readFrame(ctx context.Context, in *receiver, x *exchange) error {
+	limits := &c.server.limits
+	limit := limits.MaxRequestBytes
 	if c.saslSession.underWay() || !c.public.authenticated(time.Now()) {
-		limit = c.server.limits.MaxUnauthenticatedBytes
+		limit = limits.MaxUnauthenticatedBytes
 	}
 	if err := in.awaitRequest(); err != nil {
-		return nil, charge{}, err
+		return err
 	}
 	size, err := codec.ReadFrameSize(in.buffered, limit)
 	if err != nil {
-		return nil, charge{}, readFailure(err)
+		return readFailure(err)
 	}
-	if err := c.holdBack(ctx, in, size); err != nil {
-		return nil, charge{}, err
-	}
-	first, err := c.reserveMemory(ctx, size)
+	key, err := c.holdBack(ctx, in, size)
 	if err != nil {
-		return nil, charge{}, err
+		return err
 	}
-	arriving := body{connection: c, in: in, size: size, charged: charge{records: first}}
-	frame, err := arriving.read(ctx)
+	if key != keyProduce && size > limits.MaxPlainBytes {
+		return &refusedError{err: fmt.Errorf("%d bytes without records: %w", size, errTooPlain)}
+	}
+	x.charged = c.newCharge(key)
+	if err := x.charged.checkFits(int64(size)); err != nil {
+		return &refusedError{err: err}
+	}
+	fits := func(time.Time) readiness { return c.pipeline.hasCapacity(size) }
+	if err := c.wait(ctx, fits, true); err != nil {
+		return err
+	}
+	x.frame, err = c.readBody(ctx, in, size, &x.charged)
 	if err != nil {
-		return nil, charge{}, readFailure(err)
+		x.charged.release()
+		return readFailure(err)
 	}
-	return frame, arriving.charged, nil
+	return nil
 }
 
 // readFailure tells a client that left from one that sent nonsense.
@@ -99,80 +110,73 @@ func readFailure(err error) error {
 	}
 }
 
-// reserveMemory waits until the bytes of a frame fit beside everything unanswered of the
-// connection, and charges the first of them.
-func (c *connection) reserveMemory(ctx context.Context, size int) (share, error) {
-	fits := func(time.Time) readiness { return c.pipeline.hasCapacity(size) }
-	if err := c.wait(ctx, fits, true); err != nil {
-		return share{}, err
-	}
-	first := int64(min(size, smallRequest))
-	if !c.pipeline.staysSmall(first) {
-		switch granted, err := c.queueWhileBusy(ctx, first); {
-		case err != nil:
-			return share{}, err
-		case granted:
-			return share{bytes: first, waited: first}, nil
-		}
-	}
-	c.server.records.take(first)
-	return share{bytes: first}, nil
-}
-
-// queueWhileBusy reserves memory, and leaves the queue once the bytes fit into what the connection
-// may have without waiting.
-func (c *connection) queueWhileBusy(ctx context.Context, size int64) (granted bool, err error) {
-	records := c.server.records
-	waiter := records.reserve(size)
-	for waiter != nil && !records.fulfilled(waiter) {
-		err = c.watchEither(ctx, waiter.granted, c.pipeline.changed, c.server.draining)
-		if err != nil || c.pipeline.staysSmall(size) && !records.fulfilled(waiter) {
-			records.cancel(waiter)
-			return false, err
-		}
-	}
-	return true, nil
-}
-
-// dispatch lets one frame through the gate, waits for its turn and starts it. What it is charged is
-// the caller's to give back after an error, else the writer's.
-func (c *connection) dispatch(ctx context.Context, frame []byte, charged *charge) error {
+// dispatch lets one frame through the gate, waits until it may start, and starts it. What it is
+// charged is the caller's to give back after an error, else the writer's.
+func (c *connection) dispatch(ctx context.Context, x *exchange) error {
+	x.request = Request{Conn: c.public, Received: time.Now(), Size: len(x.frame), exchange: x}
 	if c.saslSession.expectsBareToken() {
-		c.startBareToken(ctx, frame, *charged)
+		c.startBareToken(ctx, x)
 		return nil
 	}
-	received := time.Now()
-	chosen, header, body, err := c.server.gate.find(frame)
+	chosen, header, body, err := c.server.gate.find(x.frame)
 	if err != nil {
 		return &refusedError{header: header, err: err}
 	}
-	turn := func(time.Time) readiness { return c.pipeline.mayStart(chosen.Pipelined) }
-	if err := c.wait(ctx, turn, false); err != nil {
+	x.row = chosen
+	x.request.Header = header
+	mayStart := func(time.Time) readiness { return c.pipeline.mayStart(chosen.Pipelined) }
+	if err := c.wait(ctx, mayStart, false); err != nil {
 		return err
 	}
 	c.public.noteClientID(header.ClientID)
 	if err := c.admit(chosen, time.Now()); err != nil {
-		return &refusedError{header: header, row: chosen, err: err}
+		return x.refused(err)
 	}
-	if err := c.weigh(ctx, chosen, len(frame), charged); err != nil {
+	checked, err := c.check(ctx, x, body)
+	if err != nil {
+		return x.refused(err)
+	}
+	if err := c.awaitResources(ctx, x, checked.RequestSize); err != nil {
 		return err
 	}
-	message, err := c.decode(ctx, chosen, header, body)
+	x.request.Message, err = c.decode(ctx, x, checked)
 	if err != nil {
-		return &refusedError{header: header, row: chosen, err: err}
+		x.turn.end()
+		return x.refused(err)
 	}
-	x := c.newExchange(chosen, header, message, frame, received)
-	x.charged = *charged
 	c.start(ctx, x)
 	return nil
 }
 
-func (c *connection) newExchange(chosen *row, header codec.RequestHeader, message kmsg.Request, frame []byte, received time.Time) *exchange {
-	x := &exchange{server: c.server, socket: c.socket, pipeline: c.pipeline, row: chosen, frame: frame, pipelined: chosen.Pipelined, request: Request{
-		Header: header, Message: message, Conn: c.public, Received: received, Size: len(frame),
-	}}
-	x.request.exchange = x
-	return x
+func (x *exchange) refused(reason error) error {
+	return &refusedError{header: x.request.Header, row: x.row, err: reason}
+}
+
+// awaitResources waits for the memory of a request, and then for its first turn.
+func (c *connection) awaitResources(ctx context.Context, x *exchange, size codec.RequestSize) error {
+	weight := weightOf(size)
+	if err := x.charged.checkFits(weight); err != nil {
+		return x.refused(fmt.Errorf("%s with %d list entries: %w", x.row.spec.Name, size.Rows, err))
+	}
+	began := time.Now()
+	if err := x.charged.growWeight(ctx, weight); err != nil {
+		return err
+	}
+	if c.server.limits.Turns > 0 {
+		x.turn.turns = c.server.turns
+		x.turn.work = requestWork(x.row, size.Rows, len(x.frame))
+	}
+	x.turn.begin(ctx)
+	waited := time.Since(began)
+	x.turn.waited.Store(int64(waited))
+	// Under overload, work for clients that have given up would crowd out the rest. Kafka executes
+	// a change that it has read, and so do these APIs.
+	mayDrop := x.row.Grace == 0 && x.row.Key != keyProduce
+	if mayDrop && waited >= lookInterval && c.peerGone() {
+		x.turn.end()
+		return errClientGone
+	}
+	return nil
 }
 
 // start runs the handler's first part and queues the second. The queue has capacity for every
@@ -186,5 +190,6 @@ func (c *connection) start(ctx context.Context, x *exchange) {
 	if err := c.runStart(ctx, x); err != nil {
 		c.end(err)
 	}
+	x.turn.end()
 	c.queue <- x
 }

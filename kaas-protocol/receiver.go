@@ -64,7 +64,7 @@ func (r *receiver) lookAgain(now time.Time) error {
 // the memory that it holds.
 func (r *receiver) stalled() error {
 	now := time.Now()
-	if !now.Before(r.until) || !r.progressed && r.budget.pressed(lookInterval) {
+	if !now.Before(r.until) || !r.progressed && r.budget.pressed() {
 		return errSlowRequest
 	}
 	return r.lookAgain(now)

@@ -10,10 +10,16 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec"
 )
 
-// decode reads the body of an admitted request.
-func (c *connection) decode(ctx context.Context, chosen *row, header codec.RequestHeader, body []byte) (message kmsg.Request, err error) {
-	defer c.recovered(ctx, chosen, &err)
-	return c.server.gate.decode(chosen, header, body)
+// check measures the body of an admitted request.
+func (c *connection) check(ctx context.Context, x *exchange, body []byte) (checked codec.CheckedRequest, err error) {
+	defer c.recovered(ctx, x.row, &err)
+	return c.server.gate.check(x.row, x.request.Header, body)
+}
+
+// decode reads a body that check has accepted.
+func (c *connection) decode(ctx context.Context, x *exchange, checked codec.CheckedRequest) (message kmsg.Request, err error) {
+	defer c.recovered(ctx, x.row, &err)
+	return c.server.gate.decode(x.row, checked)
 }
 
 // runStart runs the handler's first part on the reader.
@@ -35,6 +41,10 @@ func (c *connection) runFinish(ctx context.Context, x *exchange) (reply Reply, e
 		var release func()
 		ctx, release = withGrace(ctx, x.row.Grace, c.stopping)
 		defer release()
+	}
+	// The FinishFunc of Produce only waits for the disk.
+	if x.row.Key != keyProduce {
+		x.turn.begin(ctx)
 	}
 	return x.finish(ctx)
 }

@@ -103,6 +103,7 @@ func (l *saslSession) refuse(ctx context.Context, r *Request, response kmsg.Resp
 	l.connection.because(fmt.Errorf("%w: %w", errAuthFailed, reason))
 	delay := time.NewTimer(l.connection.listener.config.FailureDelay)
 	defer delay.Stop()
+	defer Pause(ctx)()
 	select {
 	case <-delay.C:
 		return Reply{Message: response, Close: true}, nil

@@ -133,7 +133,7 @@ func (s *Server) newConnection(l *listener, transport net.Conn) *connection {
 		}),
 	}
 	if l.certificates != nil {
-		c.stream = tls.Server(&tlsSocket{socket: socket, turns: s.handshakes}, l.certificates.server)
+		c.stream = tls.Server(&tlsSocket{socket: socket, turns: s.turns, work: work{cost: handshakeCost}}, l.certificates.server)
 	}
 	if len(l.config.Mechanisms) > 0 {
 		c.saslSession = &saslSession{connection: c}

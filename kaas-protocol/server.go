@@ -20,20 +20,21 @@ var ErrServerClosed = errors.New("server is closed")
 
 // Server accepts connections and dispatches their requests.
 type Server struct {
-	config     Config
-	limits     Limits
-	gate       *gate
-	meters     *meters
-	tracer     trace.Tracer // nil: no traces
-	records    *budget      // for Produce requests, and the first 64 KiB of all others while they arrive
-	plain      *budget      // of all others
-	admission  *admission
-	handshakes *handshakeTurns
-	frames     framePool
-	buffers    buffers
-	listeners  []*listener
-	serial     atomic.Uint64
-	stalled    atomic.Int32 // writers that were replaced and still hang
+	config    Config
+	limits    Limits
+	gate      *gate
+	meters    *meters
+	tracer    trace.Tracer // nil: no traces
+	records   *budget      // for Produce requests
+	plain     *budget      // for all others
+	responses *budget      // for responses that need not wait, see charge
+	admission *admission
+	turns     *turns
+	frames    framePool
+	buffers   buffers
+	listeners []*listener
+	serial    atomic.Uint64
+	stalled   atomic.Int32 // writers that were replaced and still hang
 
 	refusals sometimes
 
@@ -73,9 +74,10 @@ func New(config Config) (*Server, error) {
 		tracer:      newTracer(config.TracerProvider),
 		shed:        make(map[*connection]bool),
 		records:     &budget{limit: limits.TotalInFlightBytes},
-		plain:       &budget{limit: limits.TotalPlainBytes},
-		admission:   newAdmission(limits),
-		handshakes:  newHandshakeTurns(),
+		plain:       &budget{limit: limits.TotalPlainBytes - limits.TotalPlainBytes/responseDivisor},
+		responses:   &budget{limit: limits.TotalPlainBytes / responseDivisor},
+		admission:   newAdmission(limits, config.ConnectionMemory),
+		turns:       newTurns(limits.Turns),
 		draining:    make(chan struct{}),
 		stopping:    make(chan struct{}),
 		finished:    make(chan struct{}),

@@ -45,6 +45,9 @@ func (x *exchange) beginSpan(ctx context.Context) {
 
 // within returns the context in which the handler works.
 func (x *exchange) within(ctx context.Context) context.Context {
+	if x.turn.turns != nil {
+		ctx = context.WithValue(ctx, turnKey{}, &x.turn)
+	}
 	if x.span == nil {
 		return ctx
 	}

@@ -132,10 +132,10 @@ func TestSlowRequestIsClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := inMemory(t, protocol.Limits{ReceiveTimeout: 20 * time.Second}, metadata())
 		client := m.dial(t)
-		client.write([]byte{0, 1, 0, 0, 1, 2, 3}) // 64 KiB announced: one second more
+		client.write([]byte{0, 1, 0, 0, 1, 2, 3}) // 64 KiB are announced
 		begun := time.Now()
-		if got := (<-ended(client)).Sub(begun); got != 21*time.Second {
-			t.Errorf("closed after %s, want 21s", got)
+		if got := (<-ended(client)).Sub(begun); got != 20*time.Second {
+			t.Errorf("closed after %s, want 20s", got)
 		}
 	})
 }

@@ -89,7 +89,7 @@ func (l Limits) withDefaults() Limits {
 	l.InFlightRequests = cmp.Or(l.InFlightRequests, 100)
 	l.InFlightBytes = cmp.Or(l.InFlightBytes, 16<<20)
 	l.TotalInFlightBytes = cmp.Or(l.TotalInFlightBytes, 48<<20)
-	l.TotalPlainBytes = cmp.Or(l.TotalPlainBytes, 576<<20)
+	l.TotalPlainBytes = cmp.Or(l.TotalPlainBytes, 208<<20)
 	l.SendTimeout = cmp.Or(l.SendTimeout, 30*time.Second)
 	l.ReceiveTimeout = cmp.Or(l.ReceiveTimeout, 30*time.Second)
 	l.HandshakeTimeout = cmp.Or(l.HandshakeTimeout, 30*time.Second)

@@ -57,12 +57,12 @@ func recheckDelay(state readiness, now time.Time) time.Duration {
 // watch waits for done. It returns an error when the connection ends, the client goes, or draining
 // (which may be nil) is closed first.
 func (c *connection) watch(ctx context.Context, done, draining <-chan struct{}) error {
-	return c.watchEither(ctx, done, nil, draining)
+	return c.watchEither(ctx, done, nil, draining, lookInterval)
 }
 
-// watchEither is watch for the first of two events.
-func (c *connection) watchEither(ctx context.Context, done, other, draining <-chan struct{}) error {
-	ticker := time.NewTicker(lookInterval)
+// watchEither is watch for the first of two events, and looks for the client at an interval.
+func (c *connection) watchEither(ctx context.Context, done, other, draining <-chan struct{}, interval time.Duration) error {
+	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
 	for {
 		select {

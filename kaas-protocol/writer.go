@@ -40,8 +40,7 @@ func (c *connection) replaceWriter(ctx context.Context, stalled *outbox) bool {
 	}
 	c.server.stalled.Add(1)
 	c.end(errStalled)
-	c.server.release(stalled.exchange.charged)
-	stalled.exchange.charged = charge{}
+	stalled.exchange.charged.release()
 	for t, topic := range stalled.sections {
 		for p, section := range topic {
 			if section != nil && (t != stalled.cut.Topic || p != stalled.cut.Partition) {
@@ -66,6 +65,7 @@ func (c *connection) answer(ctx context.Context, out *outbox, x *exchange) (clos
 		err = c.runSend(ctx, out, x, reply)
 		closed = reply.Close && err == nil
 	}
+	x.turn.end()
 	if len(reply.Sections) > 0 {
 		_ = out.watchdog.guard(reply.release) // the last user of a removed file closes it
 	}
@@ -77,7 +77,7 @@ func (c *connection) answer(ctx context.Context, out *outbox, x *exchange) (clos
 		c.server.frames.put(x.frame)
 	}
 	x.frame = nil
-	c.server.release(x.charged)
+	x.charged.release()
 	c.pipeline.end(x, time.Now())
 	return closed
 }
@@ -108,20 +108,17 @@ func (c *connection) runSend(ctx context.Context, out *outbox, x *exchange, repl
 		if err := fits(x.request.Header, reply.Message); err != nil {
 			return err
 		}
-		if pace := newPace(c.server.plain, x.charged.plain.bytes); pace != nil {
-			c.socket.pace.Store(pace)
-			defer c.socket.pace.Store(nil)
-		}
+		x.row.meter.countErrors(ctx, reply.Message)
 		if token, is := reply.Message.(*kmsg.SASLAuthenticateResponse); is && x.bare {
 			x.sent, err = out.sendBareToken(token)
 		} else {
-			x.sent, err = out.send(x.request.Header, reply)
+			x.sent, err = out.send(x, reply)
 		}
 		if err != nil {
 			return err
 		}
-		x.row.meter.countErrors(ctx, reply.Message)
 	}
 	x.row.meter.answered(ctx, time.Since(x.request.Received), x.sent, reply.Throttle)
+	x.row.meter.queued(ctx, x.request.Queued())
 	return nil
 }
