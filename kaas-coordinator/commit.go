@@ -127,7 +127,7 @@ func (l *leadership) checkCommitter(id string, r CommitRequest) error {
 	if e := l.groups[id]; e != nil && r.ClassicOnly && e.usesEpochs(r.MemberID) {
 		return consumer.ErrCommitVersion
 	}
-	return nil
+	return l.mayHaveGroup(id)
 }
 
 // judge says whether the member of the group may commit, and which of its offsets are accepted. The
@@ -136,6 +136,9 @@ func (c *Coordinator) judge(led *leadership, id string, r CommitRequest, transac
 	results, accepted := c.checkOffsets(id, r.Offsets)
 	e := led.group(id)
 	if refusal := e.checkCommit(r.Identity, transactional, accepted); refusal != nil {
+		return committed{refusal: refusal, rests: led.Barrier()}, nil
+	}
+	if refusal := led.mayStoreOffsets(id, accepted); refusal != nil {
 		return committed{refusal: refusal, rests: led.Barrier()}, nil
 	}
 	if r.Generation < 0 && len(accepted) > 0 && e.offsets.Has(accepted[0].Partition) {

@@ -216,7 +216,7 @@ func TestLargeConsumerGroupsShareTheBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		options, _ := withConsumers(partitionCounts{"t": 2000})
 		options.Groups = group.DefaultConfig()
-		options.Groups.Room = group.NewRoom(200_000)
+		options.Groups.Room = group.NewRoom(400_000)
 		p := begin(t, prepared(t), options, everySlot()...)
 		synctest.Wait()
 		x, y := &reader{group: "g", id: "x"}, &reader{group: "h", id: "y"}

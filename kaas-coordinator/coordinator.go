@@ -23,6 +23,7 @@ type Coordinator struct {
 	past      []atomic.Pointer[pastLeadership] // likewise; nil before the first has ended
 	consumers *consumers
 	reaping   trouble // of reap
+	memory    stateMemory
 	// transactions are the current transaction options. Their intervals are not used.
 	transactions atomic.Pointer[TransactionOptions]
 }
@@ -55,6 +56,7 @@ func New(o Options) *Coordinator {
 	c := &Coordinator{options: o, log: o.Logger, seats: make([]atomic.Pointer[seat], o.Slots), consumers: newConsumers(o)}
 	c.past = make([]atomic.Pointer[pastLeadership], o.Slots)
 	c.transactions.Store(&o.Transactions)
+	c.memory.limits = o.Memory
 	return c
 }
 
@@ -143,7 +145,7 @@ func (c *Coordinator) acquireAndServe(ctx context.Context, number int) (*storage
 		c.setSeat(number, &seat{})
 	}
 	began := time.Now()
-	led, err := c.load(ctx, p)
+	led, err := c.loadWhenItFits(ctx, number, p)
 	if err != nil {
 		return p, err
 	}
@@ -152,7 +154,7 @@ func (c *Coordinator) acquireAndServe(ctx context.Context, number int) (*storage
 	}
 	led.shortenSessions(outage)
 	c.serve(number, led)
-	c.log.Debug().Int("slot", number).Int32("epoch", int32(p.Epoch())).Int("groups", led.count()).Dur("took", time.Since(began)).Msg("coordinator partition is served")
+	c.log.Debug().Int("slot", number).Int32("epoch", int32(p.Epoch())).Int("groups", led.groupCount()).Dur("took", time.Since(began)).Msg("coordinator partition is served")
 	awaitEcho := c.startEcho(led)
 	defer awaitEcho()
 	select {
@@ -166,6 +168,35 @@ func (c *Coordinator) acquireAndServe(ctx context.Context, number int) (*storage
 	c.past[number].Store(led.past())
 	c.log.Debug().Int("slot", number).AnErr("reason", p.Err()).Msg("coordinator partition is no longer served")
 	return p, nil
+}
+
+// memoryInterval is the time between two looks at the free memory, for a slot that did not fit.
+const memoryInterval = time.Second
+
+// loadWhenItFits replays a slot again whenever more memory is free than its last replay had reached.
+// Meanwhile the slot is among the Problems.
+func (c *Coordinator) loadWhenItFits(ctx context.Context, number int, p *storage.Partition) (*leadership, error) {
+	led, err := c.load(ctx, p)
+	for {
+		short, is := errors.AsType[*MemoryError](err)
+		if !is {
+			return led, err
+		}
+		c.setSeat(number, &seat{failure: short, unread: p})
+		c.log.Error().Err(short).Int("slot", number).Msg("coordinator partition could not be opened")
+		for fits := false; !fits; {
+			select {
+			case <-time.After(memoryInterval):
+			case <-p.Done():
+				return nil, p.Err()
+			case <-ctx.Done():
+				return nil, context.Cause(ctx)
+			}
+			fits = c.memory.free() >= short.reached && c.memory.retrying.CompareAndSwap(false, true)
+		}
+		led, err = c.load(ctx, p)
+		c.memory.retrying.Store(false)
+	}
 }
 
 // serve lets requests in. No new transaction is decided before delivery has resumed for those

@@ -55,6 +55,7 @@ func (l *leadership) removeAll(id string, e *entry) error {
 	e.close(group.ErrNotAvailable)
 	e.blocks.wakeFetches()
 	delete(l.groups, id)
+	l.groupIDBytes -= int64(len(id))
 	return nil
 }
 

@@ -26,7 +26,7 @@ type eventMachine interface {
 	State() group.State
 	Size() int
 	Epoch() int32
-	LargeBytes() int64
+	MemoryBytes() int64
 	Tombstones() []slot.Record
 	Unconfirmed() []uuid.UUID
 	Deadline() time.Time
@@ -84,8 +84,8 @@ func (g *groupDriver) endEvent(refusal error, others ...slot.Record) (err error)
 }
 
 func (g *groupDriver) store(others []slot.Record) error {
-	if g.events.HasGrown() && !g.led.config.Room.Has(g.events.LargeBytes()-g.counted) {
-		return consumergroup.Refuse(group.ErrNotAvailable, "The coordinator has no memory left for large subscriptions.")
+	if g.events.HasGrown() && !g.led.config.Room.Has(g.events.MemoryBytes()-g.counted) {
+		return consumergroup.Refuse(group.ErrNotAvailable, "The coordinator is short of memory for members.")
 	}
 	records, err := g.events.Changes()
 	if err != nil || len(records) == 0 {
@@ -99,7 +99,7 @@ func (g *groupDriver) store(others []slot.Record) error {
 
 // track brings the memory budget and the timer up to date with the machine.
 func (g *groupDriver) track() {
-	g.count(g.events.LargeBytes())
+	g.count(g.events.MemoryBytes())
 	g.arm(g.events.Deadline())
 }
 

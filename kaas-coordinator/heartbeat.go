@@ -17,7 +17,12 @@ func runHeartbeat[R any](
 		return none, err
 	}
 	next := led.slot.Next()
-	result, exclusive, refusal := event(led)
+	var result R
+	var exclusive bool
+	refusal := led.mayHaveGroup(id)
+	if refusal == nil {
+		result, exclusive, refusal = event(led)
+	}
 	answer := committed{refusal: refusal, rests: led.Barrier(), appended: led.slot.Next() > next}
 	led.Unlock()
 	if refusal == nil && !exclusive {

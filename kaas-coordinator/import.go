@@ -94,6 +94,9 @@ func (c *Coordinator) importGroup(led *leadership, from offset.Snapshot, g Group
 
 // appendImported writes the offsets that may be replaced and need to be. The caller holds the lock.
 func (c *Coordinator) appendImported(led *leadership, id string, from offset.Snapshot, offsets []CommitOffset) error {
+	if err := led.mayStoreOffsets(id, offsets); err != nil {
+		return err
+	}
 	now, next := c.options.Stamp(), led.slot.Next()
 	refreshBefore := now.Add(-c.options.Offsets.Retention / 2).UnixMilli()
 	values := make(map[offset.Partition]offset.Committed, len(offsets))

@@ -32,6 +32,9 @@ type leadership struct {
 	restored         bool          // it has all of the replay, so the slot may be trimmed
 	offsets          offset.Totals // of all groups
 	transactionBytes int64         // of the records of all transactional ids
+	groupIDBytes     int64
+	memory           *stateMemory
+	counted          int64 // bytes in memory
 
 	stalled       bool // a request has timed out, and the volume has not responded since
 	returned      bool // this process has led the slot before
@@ -82,10 +85,16 @@ func (l *leadership) enter() error {
 	return nil
 }
 
-// Lock and Unlock are the slot's.
+// Lock is the slot's.
 func (l *leadership) Lock() { l.slot.Lock() }
 
-func (l *leadership) Unlock() { l.slot.Unlock() }
+// Unlock also brings the count of the slot's memory up to date, so that no change can forget that.
+func (l *leadership) Unlock() {
+	if !l.ended {
+		l.count(l.size().memory())
+	}
+	l.slot.Unlock()
+}
 
 // Barrier is the slot's.
 func (l *leadership) Barrier() slot.Pending { return l.slot.Barrier() }
@@ -94,9 +103,16 @@ func (l *leadership) Barrier() slot.Pending { return l.slot.Barrier() }
 func (l *leadership) group(id string) *entry {
 	e := l.groups[id]
 	if e == nil {
-		e = &entry{membership: l.newClassic(id), offsets: l.offsets.New(id)}
-		l.groups[id] = e
+		e = l.addGroup(id, l.newClassic(id))
 	}
+	return e
+}
+
+// addGroup adds a group without offsets, whose id must be free.
+func (l *leadership) addGroup(id string, m membership) *entry {
+	e := &entry{membership: m, offsets: l.offsets.New(id)}
+	l.groups[id] = e
+	l.groupIDBytes += int64(len(id))
 	return e
 }
 
@@ -132,7 +148,7 @@ func shrunk[K comparable, V any](m map[K]V) map[K]V {
 	return small
 }
 
-func (l *leadership) count() int {
+func (l *leadership) groupCount() int {
 	l.Lock()
 	defer l.Unlock()
 	return len(l.groups)
@@ -142,6 +158,7 @@ func (l *leadership) count() int {
 func (l *leadership) close() {
 	l.Lock()
 	l.ended = true
+	l.count(0)
 	l.cancel()
 	for _, e := range l.groups {
 		e.close(ErrNotCoordinator)

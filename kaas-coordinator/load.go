@@ -20,14 +20,19 @@ import (
 // load replays a slot.
 func (c *Coordinator) load(ctx context.Context, p *storage.Partition) (*leadership, error) {
 	led := &leadership{config: c.options.Groups, wall: c.options.Stamp, log: c.log, groups: make(map[string]*entry), consumers: c.consumers}
+	led.memory = &c.memory
 	loaded := replayed{
 		totals: &led.offsets, offsets: make(map[string]*offset.Offsets), groups: make(map[string]group.Snapshot),
 		transactions: make(map[string]*transaction), marks: make(map[int64]txn.Mark),
 		consumers: make(map[string]*consumergroup.Stored), shares: make(map[string]*replayedShares),
 		streams: make(map[string]*streamsgroup.Stored),
 	}
-	opened, err := slot.Open(ctx, p, loaded.apply, slot.Options{Logger: c.log, Tripwires: c.options.Tripwires, Owner: slotOwner{led}})
+	opened, err := slot.Open(ctx, p, loaded.apply, slot.Options{
+		Logger: c.log, Tripwires: c.options.Tripwires, Owner: slotOwner{led},
+		Replayed: func(progress slot.Progress) error { return led.countReplay(&loaded, progress) },
+	})
 	if err != nil {
+		led.count(0)
 		return nil, err
 	}
 	if c.options.Echo != nil {
@@ -40,6 +45,23 @@ func (c *Coordinator) load(ctx context.Context, p *storage.Partition) (*leadersh
 		return nil, fmt.Errorf("replay %s: %w", p.Label(), err)
 	}
 	return led, nil
+}
+
+// countReplay drops a replay that has outgrown the free memory. It deletes nothing to make it fit.
+func (l *leadership) countReplay(loaded *replayed, progress slot.Progress) error {
+	size := stateSize{
+		groups: len(loaded.offsets), groupIDBytes: loaded.groupIDBytes,
+		offsetBytes: loaded.totals.MemoryBytes, transactionBytes: loaded.transactionBytes,
+		records: progress.Records, recordBytes: progress.Bytes,
+	}
+	before := l.counted
+	l.count(size.memory())
+	free := l.memory.free()
+	if free >= 0 || l.counted <= before {
+		return nil
+	}
+	whole := int64(float64(l.counted) / progress.Done)
+	return &MemoryError{Missing: whole - l.counted - free, reached: l.counted}
 }
 
 // restore holds the lock throughout, so that trimming cannot remove a gap before it is dealt with.
@@ -76,6 +98,8 @@ type replayed struct {
 	transactions map[string]*transaction
 	marks        map[int64]txn.Mark
 	uptime       uptime
+
+	groupIDBytes, transactionBytes int64 // as in stateSize
 }
 
 // apply takes one record.
@@ -86,12 +110,7 @@ func (r *replayed) apply(record slot.Record, at int64) error {
 	}
 	switch record.Key.Kind {
 	case slot.KindOffset, slot.KindPending:
-		of := r.offsets[id]
-		if of == nil {
-			of = r.totals.New(id)
-			r.offsets[id] = of
-		}
-		return of.Apply(record)
+		return r.applyOffset(record)
 	case slot.KindGroup:
 		if record.Value == nil {
 			delete(r.groups, id)
@@ -115,6 +134,23 @@ func (r *replayed) apply(record slot.Record, at int64) error {
 		return applyStored(r.consumers, record)
 	}
 	return nil
+}
+
+// applyOffset forgets a group with its last offset, so that deleted ones take no memory.
+func (r *replayed) applyOffset(record slot.Record) error {
+	id := record.Key.ID
+	of := r.offsets[id]
+	if of == nil {
+		of = r.totals.New(id)
+		r.offsets[id] = of
+		r.groupIDBytes += int64(len(id))
+	}
+	err := of.Apply(record)
+	if of.IsEmpty() {
+		delete(r.offsets, id)
+		r.groupIDBytes -= int64(len(id))
+	}
+	return err
 }
 
 // storedGroup is a *consumergroup.Stored or a *streamsgroup.Stored.
@@ -153,6 +189,9 @@ func (r *replayed) checkGroup(id string) error {
 
 // applyTransaction takes a transaction record of a replay.
 func (r *replayed) applyTransaction(id string, value []byte, at int64) error {
+	if before := r.transactions[id]; before != nil {
+		r.transactionBytes -= int64(before.bytes)
+	}
 	if value == nil {
 		delete(r.transactions, id)
 		return nil
@@ -162,6 +201,7 @@ func (r *replayed) applyTransaction(id string, value []byte, at int64) error {
 		return err
 	}
 	r.transactions[id] = newTransaction(id, t, value, at)
+	r.transactionBytes += int64(r.transactions[id].bytes)
 	return nil
 }
 
@@ -187,19 +227,19 @@ func (r *replayed) applyMark(producerID int64, value []byte) (err error) {
 func (l *leadership) fill(loaded replayed, today time.Time) {
 	l.transactions, l.marks, l.uptime = loaded.transactions, loaded.marks, loaded.uptime
 	l.open, l.stagedGroups = map[string]*openTransaction{}, map[int64]map[string]struct{}{}
+	l.transactionBytes = loaded.transactionBytes
 	l.stagingSets = map[int64]*stagingSet{}
 	for id, t := range l.transactions {
-		l.transactionBytes += int64(t.bytes)
 		t.inherited = true
 		// Only the time of day tells its age: one from the future is new, and an overdue one stays
 		// so.
 		l.noteOpen(id, t, slot.Pending{}, time.Now().Add(-max(today.Sub(time.UnixMilli(t.Start)), 0)))
 	}
 	for id, snapshot := range loaded.groups {
-		l.groups[id] = &entry{membership: l.restoreClassic(id, snapshot), offsets: l.offsets.New(id)}
+		l.addGroup(id, l.restoreClassic(id, snapshot))
 	}
 	for id, stored := range loaded.consumers {
-		l.groups[id] = &entry{membership: l.restoreConsumers(id, stored), offsets: l.offsets.New(id)}
+		l.addGroup(id, l.restoreConsumers(id, stored))
 	}
 	l.streams = make(map[string]*streamsGroup, len(loaded.streams))
 	for id, stored := range loaded.streams {
@@ -215,7 +255,7 @@ func (l *leadership) fill(loaded replayed, today time.Time) {
 		if e := l.groups[id]; e != nil {
 			e.offsets = offsets
 		} else if !offsets.IsEmpty() {
-			l.groups[id] = &entry{membership: l.newClassic(id), offsets: offsets}
+			l.addGroup(id, l.newClassic(id)).offsets = offsets
 		}
 	}
 }

@@ -70,7 +70,7 @@ func (l *leadership) checkJoin(id string, r group.JoinRequest) error {
 	if l.blocksJoin(id, r) {
 		return errBlocked
 	}
-	return nil
+	return l.mayHaveGroup(id)
 }
 
 // Sync is a SyncGroup request. It returns when the leader has assigned, with an error that is also

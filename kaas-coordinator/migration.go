@@ -38,7 +38,7 @@ func (l *leadership) createConsumers(env consumergroup.Env, id string, r *consum
 // install serves a membership that was just stored, as a new group or in place of another.
 func (l *leadership) install(id string, next membership) {
 	if l.groups[id] == nil {
-		l.groups[id] = &entry{membership: next, offsets: l.offsets.New(id)}
+		l.addGroup(id, next)
 	} else {
 		l.convert(id, next)
 	}

@@ -64,6 +64,9 @@ type Options struct {
 	// at an epoch, or 0 if that is unknown; see Coordinator.Unanswered. The slot is not served before
 	// it returns. nil: members get a whole session after each move.
 	Outage func(ctx context.Context, slot int, epoch int32) time.Duration
+	// Memory returns the limits of the stored state; Groups.Room has that of members. It is called
+	// under a slot's lock and must not block. nil: no limits.
+	Memory func() MemoryLimits
 	// SlotChanged is called after the results of Coordinator.Status or Coordinator.ServedSlots may have
 	// changed. It may be called under a slot's lock and must not block. It may be nil.
 	SlotChanged func()
@@ -117,17 +120,13 @@ type OffsetConfig struct {
 	CommitTimeout time.Duration
 }
 
-// largeMembers is the default budget, in bytes, for all unusually large members together. Kafka
-// bounds each group by the size of its record, 1 MB by default, but has no total limit.
-const largeMembers = 128 << 20
-
 func (o Options) withDefaults() Options {
 	o.Slots = cmp.Or(o.Slots, slot.DefaultCount)
 	if o.Groups == (group.Config{}) {
 		o.Groups = group.DefaultConfig()
 	}
-	if o.Groups.Room == nil {
-		o.Groups.Room = group.NewRoom(largeMembers)
+	if o.Memory == nil {
+		o.Memory = unlimitedMemory
 	}
 	if o.Offsets.Retention == 0 {
 		o.Offsets.Retention = 7 * 24 * time.Hour

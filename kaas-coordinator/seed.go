@@ -52,6 +52,9 @@ func (l *leadership) seed(id string, offsets []CommitOffset, now time.Time) erro
 	if l.shareGroup(id) != nil {
 		return consumergroup.Refuse(ErrGroupNotFound, "a share group of this cluster has the same id")
 	}
+	if err := l.mayStoreOffsets(id, offsets); err != nil {
+		return err
+	}
 	stored, next := l.group(id).offsets, l.slot.Next()
 	var values []offset.Committed
 	var records []slot.Record

@@ -52,7 +52,7 @@ func (l *leadership) mayCreateShareGroup(id string) bool {
 // addShareGroup serves a group that is stored. The caller holds the lock.
 func (l *leadership) addShareGroup(id string, members *sharegroup.Group, states shareStates) {
 	g := &shareGroup{led: l, id: id, members: members, states: states}
-	l.groups[id] = &entry{membership: g, offsets: l.offsets.New(id)}
+	l.addGroup(id, g)
 	g.timer.set(l, members.Deadline(), g)
 }
 

@@ -52,7 +52,7 @@ func TestShareEpochRisesWithMembersTopicsAndTakeovers(t *testing.T) {
 func TestRefusedShareHeartbeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o, _ := withShares()
-		o.Shares.MaxSize, o.Groups.Room = 2, group.NewRoom(100_000)
+		o.Shares.MaxSize, o.Groups.Room = 2, group.NewRoom(200_000)
 		p, large := start(t, prepared(t), o, "g"), strings.Repeat("t", 70_000)
 		wants(t, failureOf(p.shareBeat("a", 0)), consumer.ErrInvalidRequest)
 		wants(t, failureOf(p.shareBeat("a", -2)), consumer.ErrInvalidRequest)

@@ -85,6 +85,9 @@ func (l *leadership) ensureShareGroup(id string) error {
 	if !l.mayCreateShareGroup(id) {
 		return nil
 	}
+	if err := l.mayHaveGroup(id); err != nil {
+		return err
+	}
 	members := sharegroup.New(id)
 	if err := members.Create(l.shareEnv(id)); err != nil {
 		return err

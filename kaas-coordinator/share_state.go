@@ -81,11 +81,18 @@ func (g *shareGroup) store(changes shareStates) error {
 	g.setInitialCounts(changes)
 	partitions := changes.sorted()
 	records := make([]slot.Record, len(partitions))
+	var added []slot.Record
 	for i, p := range partitions {
 		records[i].Key = slot.Key{Kind: slot.KindSharePartition, ID: g.id, Name: p.TopicID.String(), Topic: p.Topic, Partition: p.Partition}
 		if state := changes[p]; state != nil {
 			records[i].Value = state.AppendJSON(nil)
+			if g.states[p] == nil {
+				added = append(added, records[i])
+			}
 		}
+	}
+	if err := g.led.mayGrow(memoryOfRecords(added)); err != nil {
+		return err
 	}
 	for piece := range slot.Pieces(records) {
 		if err := g.led.appendShare(piece...); err != nil {

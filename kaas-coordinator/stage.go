@@ -126,6 +126,9 @@ func (c *Coordinator) stage(ctx context.Context, led *leadership, id string, r S
 		value := c.AppendJSON(make([]byte, 0, usualValue+len(c.Metadata)))
 		return slot.Record{Key: slot.PendingKey(id, r.Producer.ID, at.Topic, at.Partition), Value: value}
 	})
+	if err := led.mayBorrow(memoryOfRecords(records)); err != nil {
+		return answer, err
+	}
 	rests, err := led.slot.Append(records...)
 	if err != nil {
 		return answer, appendError(err)

@@ -139,12 +139,14 @@ func (c *Coordinator) appendTransaction(led *leadership, id string, next txn.Tra
 	if err != nil {
 		return slot.Pending{}, fmt.Errorf("encode transaction: %w", err)
 	}
-	offset := led.slot.Next()
+	known := newTransaction(id, next, value, led.slot.Next())
+	if err := led.mayStoreTransaction(led.transactions[id], known); err != nil {
+		return slot.Pending{}, err
+	}
 	rests, err := led.slot.Append(slot.Record{Key: slot.TransactionKey(id), Value: value})
 	if err != nil {
 		return slot.Pending{}, appendError(err)
 	}
-	known := newTransaction(id, next, value, offset)
 	if before := led.transactions[id]; before != nil {
 		led.transactionBytes -= int64(before.bytes)
 		known.continueEpoch(before)

@@ -1,5 +1,7 @@
 package coordinator
 
+import "time"
+
 // Usage is what clients have accumulated in the slots that are served here.
 type Usage struct {
 	Slots            int
@@ -7,13 +9,11 @@ type Usage struct {
 	TransactionalIDs int64
 	// MemoryBytes estimates the heap of all state, without the garbage collector's headroom.
 	MemoryBytes int64
+	// OffsetBytes and TransactionBytes are parts of it. The rest is taken by groups.
+	OffsetBytes, TransactionBytes int64
+	// LargestSlotBytes is the part of the slot that takes most.
+	LargestSlotBytes int64
 }
-
-// Heap sizes in bytes, which TestMemoryOfAccumulatedState compares with measurements.
-const (
-	groupMemory  = 1400
-	recordMemory = 250 // of a record that the slot retains, beside its bytes and their decoded form
-)
 
 // Usage takes constant time for each slot, and does not wait for storage.
 func (c *Coordinator) Usage() (u Usage) {
@@ -21,13 +21,27 @@ func (c *Coordinator) Usage() (u Usage) {
 		if led.enter() != nil {
 			continue
 		}
-		records, bytes := led.slot.Retained()
+		size := led.size()
 		u.Slots++
 		u.Offsets += led.offsets.Count
 		u.TransactionalIDs += int64(len(led.transactions))
-		// A transactional id takes about as much memory as its record.
-		u.MemoryBytes += led.offsets.MemoryBytes + led.transactionBytes + int64(len(led.groups))*groupMemory + int64(records)*recordMemory + 2*bytes
+		u.MemoryBytes += size.memory()
+		u.OffsetBytes += size.offsetBytes
+		u.TransactionBytes += size.transactionBytes
+		u.LargestSlotBytes = max(u.LargestSlotBytes, size.memory())
 		led.Unlock()
 	}
 	return u
+}
+
+// MemoryBytes is that field of Usage, with the slots that are being replayed. It takes no lock, so
+// Options.Memory may call it.
+func (c *Coordinator) MemoryBytes() int64 { return c.memory.used.Load() }
+
+// LastRefusal is when Options.Memory last refused something, or zero.
+func (c *Coordinator) LastRefusal() time.Time {
+	if at := c.memory.refused.Load(); at != nil {
+		return *at
+	}
+	return time.Time{}
 }

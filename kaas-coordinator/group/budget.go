@@ -1,24 +1,34 @@
 package group
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+	"time"
+)
 
-// Room bounds what the members of all groups keep in memory, in bytes of what they offer and are
-// assigned. Members with no more than usualMember are not counted, and are always admitted: a few
-// large members must not lock out the ordinary ones. It is safe for concurrent use; a nil Room has
-// no bound.
+// Room bounds what the members of all groups keep in memory, in bytes. Large members may fill only
+// half of it, so that a few of them cannot lock out the ordinary ones. It is safe for concurrent use;
+// a nil Room has no bound.
 //
 // Groups that ask at the same time may pass the limit together.
 type Room struct {
-	limit int64
-	used  atomic.Int64
+	limit   func() int64
+	used    atomic.Int64
+	refused atomic.Pointer[time.Time]
 }
 
-// usualMember is the size up to which a member is not counted. Those of Kafka's clients take some
-// hundred bytes, Connect's workers some thousand.
-const usualMember = 64 << 10
+const (
+	// largeMember is the size from which a member is large. Those of Kafka's clients take some
+	// hundred bytes, Connect's workers some thousand.
+	largeMember = 64 << 10
+	// memberOverhead is what a member takes beside its texts, mostly for its timers.
+	memberOverhead = 512
+)
 
 // NewRoom returns an unused memory budget of the given size in bytes.
-func NewRoom(limit int64) *Room { return &Room{limit: limit} }
+func NewRoom(limit int64) *Room { return NewChangingRoom(func() int64 { return limit }) }
+
+// NewChangingRoom is NewRoom for a size that changes. limit must not block.
+func NewChangingRoom(limit func() int64) *Room { return &Room{limit: limit} }
 
 // Used is how many bytes are taken.
 func (r *Room) Used() int64 {
@@ -28,9 +38,28 @@ func (r *Room) Used() int64 {
 	return r.used.Load()
 }
 
+// LastRefusal is when Has last returned false, or zero.
+func (r *Room) LastRefusal() time.Time {
+	if at := r.refused.Load(); at != nil {
+		return *at
+	}
+	return time.Time{}
+}
+
 // Has reports whether so many more bytes fit. A negative number always does.
 func (r *Room) Has(more int64) bool {
-	return r == nil || more <= 0 || r.used.Load()+more <= r.limit
+	if r == nil || more <= 0 {
+		return true
+	}
+	limit := r.limit()
+	if more > largeMember {
+		limit /= 2
+	}
+	if r.used.Load()+more <= limit {
+		return true
+	}
+	r.refused.Store(new(time.Now()))
+	return false
 }
 
 // Take counts so many more bytes, whether they fit or not. A negative number gives bytes back.
@@ -40,17 +69,25 @@ func (r *Room) Take(more int64) {
 	}
 }
 
-// countedSize is what a member that takes so much in memory counts in a Room.
-func countedSize(size int) int64 {
-	if size <= usualMember {
-		return 0
+// memory is what a member counts in a Room.
+func (m *member) memory() int64 {
+	return memberMemory(m.id, m.instanceID, m.clientID, m.protocols) + int64(len(m.assignment))
+}
+
+func memberMemory(id string, instanceID *string, clientID string, protocols []Protocol) int64 {
+	size := memberOverhead + len(id) + len(clientID) + sizeOf(protocols)
+	if instanceID != nil {
+		size += len(*instanceID)
 	}
 	return int64(size)
 }
 
+// pendingMemory is what a member id counts that has been given out and has not joined yet.
+func pendingMemory(id string) int64 { return memberMemory(id, nil, "", nil) }
+
 // recount updates a member's share of the memory budget.
 func (r *roster) recount(m *member) {
-	size := countedSize(sizeOf(m.protocols) + len(m.assignment))
+	size := m.memory()
 	r.budget.Take(size - m.counted)
 	m.counted = size
 }

@@ -18,7 +18,7 @@ type crowd struct {
 func newCrowd(t *testing.T) *crowd {
 	t.Helper()
 	config := group.DefaultConfig()
-	config.InitialRebalanceDelay, config.Room = 0, group.NewRoom(1<<20)
+	config.InitialRebalanceDelay, config.Room = 0, group.NewRoom(2<<20)
 	return &crowd{t: t, config: config}
 }
 
@@ -71,20 +71,38 @@ func (c *crowd) holds(what string, least, most int64) {
 	}
 }
 
-// A large member is admitted only if the other groups leave enough of the budget; one of usual size
-// always is.
+// Large members get half of the budget, and those of usual size the rest.
 func TestGroupsShareABudget(t *testing.T) {
 	c := newCrowd(t)
 	a, b := c.group(), c.group()
 	c.want("700 KiB", c.join(a, "", "a", 700<<10), nil)
 	c.want("700 KiB beside it", c.join(b, "", "b", 700<<10), group.ErrNotAvailable)
 	c.want("200 KiB beside it", c.join(b, "", "b", 200<<10), nil)
-	c.want("a usual one", c.join(c.group(), "", "c", 60<<10), nil)
 	c.complete(a)
 	c.want("900 KiB in place of 700", c.join(a, "a", "", 900<<10), group.ErrNotAvailable)
 	c.want("800 KiB in place of 700", c.join(a, "a", "", 800<<10), nil)
 	c.holds("both", 1000<<10, 1<<20)
 	c.want("what its members may have is told to a stranger", c.join(a, "stranger", "", 300<<10), group.ErrNotAvailable)
+	for range 17 {
+		c.want("a usual one", c.join(c.group(), "", "c", 60<<10), nil)
+	}
+	c.want("a usual one too many", c.join(c.group(), "", "c", 60<<10), group.ErrNotAvailable)
+}
+
+func TestMemberIDsThatNeverJoinCountInTheBudget(t *testing.T) {
+	c := newCrowd(t)
+	m := c.group()
+	for _, id := range []string{"a", "b"} {
+		m.Join(1, group.JoinRequest{
+			NewMemberID: id, RequireMemberID: true, ProtocolType: "consumer", SessionTimeout: time.Minute,
+			Protocols: []group.Protocol{{Name: "range"}},
+		})
+	}
+	c.holds("two ids", 1000, 1100)
+	m.Expired(group.Timer{Kind: group.PendingTimer, Member: "a"})
+	c.holds("one id", 500, 550)
+	m.Kill(group.ErrNotAvailable)
+	c.holds("the group has ended", 0, 0)
 }
 
 // What is given out counts, too, and a leader that cannot give it out may try again.
@@ -133,6 +151,6 @@ func TestMembersReleaseTheirMemory(t *testing.T) {
 		c.want("assign", c.assign(m, "a", group.Assignment{MemberID: "a", Data: make([]byte, 900<<10)}), nil)
 		c.want("rejoin", c.join(m, "a", "", 200), nil)
 		c.want("assign less", c.assign(m, "a", group.Assignment{MemberID: "a", Data: make([]byte, 100)}), nil)
-		c.holds("assigned less", 0, 0)
+		c.holds("assigned less", 300, 1000)
 	})
 }

@@ -1,5 +1,7 @@
 package group
 
+import "cmp"
+
 // Join is a JoinGroup request (GroupCoordinator.handleJoinGroup). It is answered at once or when
 // the rebalance completes.
 func (m *Machine) Join(request RequestID, r JoinRequest) Effects {
@@ -66,9 +68,9 @@ func (m *Machine) fitsGroupLimit(r JoinRequest) bool {
 
 // fitsSharedBudget reports whether a member's metadata fits into the memory budget of all groups.
 func (m *Machine) fitsSharedBudget(r JoinRequest) bool {
-	size := countedSize(sizeOf(r.Protocols))
+	size := memberMemory(cmp.Or(r.MemberID, r.NewMemberID), r.InstanceID, r.ClientID, r.Protocols)
 	if before := m.before(r); before != nil {
-		size -= before.counted
+		size -= before.counted - int64(len(before.assignment))
 	}
 	return m.config.Room.Has(size)
 }
@@ -86,7 +88,7 @@ func (m *Machine) joinNew(request RequestID, r JoinRequest) {
 	case r.InstanceID != nil && m.members.static[*r.InstanceID] != nil:
 		m.replaceStatic(request, r, m.members.static[*r.InstanceID])
 	case r.InstanceID == nil && r.RequireMemberID:
-		m.pending[r.NewMemberID] = struct{}{}
+		m.addPending(r.NewMemberID)
 		m.startTimer(PendingTimer, r.NewMemberID, r.SessionTimeout)
 		m.refuseJoin(request, r.NewMemberID, ErrMemberIDRequired)
 	default:

@@ -47,7 +47,7 @@ func (m *Machine) Expired(t Timer) Effects {
 	case SessionTimer:
 		m.sessionTimeout(t.Member)
 	case PendingTimer:
-		delete(m.pending, t.Member)
+		m.forgetPending(t.Member)
 		m.tryCompleteJoin()
 	case JoinTimer:
 		m.joinTimeout()

@@ -66,7 +66,7 @@ func (m *Machine) Kill(err error) Effects {
 		m.members.vacate(member)
 	}
 	for id := range m.pending {
-		m.stopTimer(PendingTimer, id)
+		m.dropPending(id)
 	}
 	m.stopTimer(JoinTimer, "")
 	m.stopTimer(SyncTimer, "")
@@ -133,11 +133,25 @@ func (m *Machine) drop(member *member) {
 	}
 }
 
+func (m *Machine) addPending(id string) {
+	m.forgetPending(id)
+	m.pending[id] = struct{}{}
+	m.config.Room.Take(pendingMemory(id))
+}
+
 func (m *Machine) dropPending(id string) {
-	if _, known := m.pending[id]; known {
-		delete(m.pending, id)
+	if m.forgetPending(id) {
 		m.stopTimer(PendingTimer, id)
 	}
+}
+
+func (m *Machine) forgetPending(id string) (known bool) {
+	_, known = m.pending[id]
+	if known {
+		delete(m.pending, id)
+		m.config.Room.Take(-pendingMemory(id))
+	}
+	return known
 }
 
 // parkJoin leaves a join unanswered. One that is parked already comes from a connection that is

@@ -65,7 +65,7 @@ func (m *Machine) assignmentsFit(assignments []Assignment) bool {
 	more := int64(0)
 	for _, a := range assignments {
 		if member := m.members.byID[a.MemberID]; member != nil {
-			more += countedSize(sizeOf(member.protocols)+len(a.Data)) - member.counted
+			more += int64(len(a.Data) - len(member.assignment))
 		}
 	}
 	return m.config.Room.Has(more)

@@ -15,6 +15,11 @@ const (
 	topicBytes  = 64
 )
 
+// MemoryOf is the most that a new offset with this metadata adds to MemoryBytes.
+func MemoryOf(metadata string) int64 {
+	return rowBytes + extraBytes + topicBytes + int64(len(metadata))
+}
+
 // New returns no offsets for a group. The totals count them until they are removed.
 func (t *Totals) New(group string) *Offsets { return &Offsets{totals: t, groupBytes: len(group)} }
 

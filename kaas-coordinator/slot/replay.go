@@ -24,7 +24,7 @@ const (
 )
 
 // replay reads the whole log. What is there is durable and owned: the takeover saw to it.
-func (s *Slot) replay(ctx context.Context, apply func(Record, int64) error) error {
+func (s *Slot) replay(ctx context.Context, apply func(Record, int64) error, replayed func(Progress) error) error {
 	bounds := s.partition.Offsets()
 	next, epoch := bounds.LogStart, int32(-1)
 	return s.scan(ctx, bounds.LogStart, bounds.HighWatermark, func(b batch.Batch) error {
@@ -37,13 +37,19 @@ func (s *Slot) replay(ctx context.Context, apply func(Record, int64) error) erro
 		}
 		next = b.LastOffset() + 1
 		s.live.log += int64(len(b))
-		return s.decode(b, bounds.LogStart, func(r Record, offset int64) error {
+		err := s.decode(b, bounds.LogStart, func(r Record, offset int64) error {
 			if offset%yieldInterval == yieldInterval-1 {
 				runtime.Gosched()
 			}
 			s.live.record(r, offset)
 			return apply(r, offset)
 		})
+		if err != nil || replayed == nil {
+			return err
+		}
+		progress := Progress{Done: float64(next-bounds.LogStart) / float64(bounds.HighWatermark-bounds.LogStart)}
+		progress.Records, progress.Bytes = s.Retained()
+		return replayed(progress)
 	})
 }
 

@@ -40,6 +40,16 @@ type Options struct {
 	TrimBytes int64
 	// Owner saves the memory of some kinds of records. nil: the slot keeps a copy of all live ones.
 	Owner Owner
+	// Replayed is called after each batch of the replay, which its error ends. It may be nil.
+	Replayed func(Progress) error
+}
+
+// Progress says how far a replay has come.
+type Progress struct {
+	Done float64 // the part of the log's offsets, above 0 and up to 1
+	// Records and Bytes are those of Slot.Retained.
+	Records int
+	Bytes   int64
 }
 
 // Slot is one slot that this process leads. See the package for its lock.
@@ -83,7 +93,7 @@ func Open(ctx context.Context, p *storage.Partition, apply func(Record, int64) e
 	if s.trimBytes <= 0 {
 		s.trimBytes = 1 << 20
 	}
-	if err := s.replay(ctx, apply); err != nil {
+	if err := s.replay(ctx, apply, o.Replayed); err != nil {
 		return nil, fmt.Errorf("replay %s: %w", p.Label(), err)
 	}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())

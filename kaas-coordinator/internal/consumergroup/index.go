@@ -22,9 +22,8 @@ type index struct {
 	topicNames     map[uuid.UUID]string // of Machine.topics
 	partitions     int                  // of Machine.topics
 
-	keyBytes   int // of the group id, which each record repeats
-	bytes      int // of all members and matches
-	largeBytes int // of those above usualBytes
+	keyBytes int // of the group id, which each record repeats
+	bytes    int // of all members and matches
 }
 
 func newIndex(groupID string) index {
@@ -52,7 +51,7 @@ func (x *index) countProfile(id string, p *profile, by int) {
 	if p == nil {
 		return
 	}
-	x.countBytes(recordsPerMember*(x.keyBytes+len(id))+p.size(), by)
+	x.bytes += by * (recordsPerMember*(x.keyBytes+len(id)) + p.size())
 	for _, name := range p.Topics {
 		x.subscribed.Add(name, by)
 	}
@@ -116,15 +115,8 @@ func (x *index) countMatch(pattern string, matched *match, by int) {
 	if matched == nil {
 		return
 	}
-	x.countBytes(x.keyBytes+len(pattern)+sizeOfNames(matched.Topics), by)
+	x.bytes += by * (x.keyBytes + len(pattern) + sizeOfNames(matched.Topics))
 	for _, name := range matched.Topics {
 		x.subscribed.Add(name, by)
-	}
-}
-
-func (x *index) countBytes(size, by int) {
-	x.bytes += by * size
-	if size > usualBytes {
-		x.largeBytes += by * size
 	}
 }

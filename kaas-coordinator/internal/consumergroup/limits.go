@@ -16,9 +16,6 @@ const (
 	maxRegexes           = 100    // distinct ones in a group
 	// maxGroupBytes bounds the ids and subscriptions of a group, and with them its largest batch.
 	maxGroupBytes = 64 << 20
-	// usualBytes is what a member, a match or the assignments of a group may take without counting
-	// in the group.Room.
-	usualBytes = 64 << 10
 )
 
 // About what things take in memory beside their texts, in bytes.
@@ -28,13 +25,8 @@ const (
 	partitionOverhead = 64
 )
 
-// LargeBytes returns what the group counts in the group.Room.
-func (m *Machine) LargeBytes() int64 {
-	if assignments := m.partitions * partitionOverhead; assignments > usualBytes {
-		return int64(m.largeBytes + assignments)
-	}
-	return int64(m.largeBytes)
-}
+// MemoryBytes returns what the group counts in the group.Room.
+func (m *Machine) MemoryBytes() int64 { return int64(m.bytes + m.partitions*partitionOverhead) }
 
 // HasGrown reports whether the current event adds to the members or subscriptions. Other events
 // must not be refused for lack of memory: a group whose topic has grown could not even shrink.

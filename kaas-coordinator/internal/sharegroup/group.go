@@ -101,7 +101,7 @@ func (g *Group) Expire(env Env) error {
 // Close returns the memory that the members count in the budget. It stores nothing.
 func (g *Group) Close(budget *group.Room) {
 	for _, m := range g.members {
-		budget.Take(-m.largeBytes())
+		budget.Take(-m.memoryBytes())
 	}
 }
 
@@ -153,11 +153,11 @@ func (g *Group) set(env Env, id string, m *member) {
 	if old := g.members[id]; old != nil {
 		delete(g.members, id)
 		g.assignor.unsubscribe(id, old.Topics)
-		env.Budget.Take(-old.largeBytes())
+		env.Budget.Take(-old.memoryBytes())
 	}
 	if m != nil {
 		g.members[id] = m
 		g.assignor.subscribe(id, m.Topics, env.Topics)
-		env.Budget.Take(m.largeBytes())
+		env.Budget.Take(m.memoryBytes())
 	}
 }

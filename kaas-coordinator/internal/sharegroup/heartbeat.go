@@ -67,6 +67,14 @@ func (g *Group) admit(env Env, h share.Heartbeat) (*member, error) {
 	return &member{}, nil
 }
 
+// countedBytes is 0 for a member that is only now joining.
+func (g *Group) countedBytes(id string) int64 {
+	if m := g.members[id]; m != nil {
+		return m.memoryBytes()
+	}
+	return 0
+}
+
 // update stores what a heartbeat changes about its member, and raises the epoch if that is due.
 func (g *Group) update(env Env, m *member, h share.Heartbeat) (err error) {
 	next := *m
@@ -80,8 +88,8 @@ func (g *Group) update(env Env, m *member, h share.Heartbeat) (err error) {
 		return g.raiseEpoch(env)
 	case unchanged:
 		return nil
-	case !env.Budget.Has(next.largeBytes() - m.largeBytes()):
-		return consumergroup.Refuse(group.ErrNotAvailable, "The coordinator has no memory left for large subscriptions.")
+	case !env.Budget.Has(next.memoryBytes() - g.countedBytes(h.MemberID)):
+		return consumergroup.Refuse(group.ErrNotAvailable, "The coordinator is short of memory for members.")
 	case resubscribes || g.outdated:
 		err = g.raiseEpoch(env, g.memberRecord(h.MemberID, next.profile))
 	default:

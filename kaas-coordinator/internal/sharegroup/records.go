@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// usualBytes is what a member may take without counting in the group.Room.
-	usualBytes = 64 << 10
+	// memberOverhead is about what a member takes beside its texts, in bytes.
+	memberOverhead = 512
 	// topicOverhead is about what a subscription to one topic takes beside its name, in bytes.
 	topicOverhead = 128
 )
@@ -28,14 +28,11 @@ func (p profile) sameClient(other profile) bool {
 	return sameRack && p.ClientID == other.ClientID && p.ClientHost == other.ClientHost
 }
 
-// largeBytes returns what the member counts in the group.Room.
-func (p profile) largeBytes() int64 {
-	size := len(p.ClientID)
+// memoryBytes returns what the member counts in the group.Room.
+func (p profile) memoryBytes() int64 {
+	size := memberOverhead + len(p.ClientID)
 	for _, name := range p.Topics {
 		size += topicOverhead + len(name)
-	}
-	if size <= usualBytes {
-		return 0
 	}
 	return int64(size)
 }

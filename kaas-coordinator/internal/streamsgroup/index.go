@@ -13,9 +13,8 @@ type index struct {
 	processes groupstate.Counts[string]
 	instances map[string]string // member id by instance id
 
-	keyBytes         int // of the group id, which each record repeats
-	memberBytes      int
-	largeMemberBytes int // of those above usualBytes
+	keyBytes    int // of the group id, which each record repeats
+	memberBytes int
 }
 
 type processTask struct {
@@ -45,7 +44,6 @@ func (x *index) countMember(m *member, by int) {
 	}
 	size := recordsPerMember*(x.keyBytes+len(m.id)) + m.size()
 	x.memberBytes += by * size
-	x.largeMemberBytes += by * ifLarge(size)
 	x.processes.Add(m.ProcessID, by)
 	switch {
 	case m.InstanceID == nil:

@@ -16,9 +16,6 @@ const (
 	maxReported = 2 * topology.MaxTasks // entries in one list of a heartbeat
 	// maxGroupBytes bounds the topology and members of a group, and with them its largest batch.
 	maxGroupBytes = 64 << 20
-	// usualBytes is what a member, the topology or the tasks may take without counting in the
-	// group.Room.
-	usualBytes = 64 << 10
 )
 
 // About what things take in memory beside their texts, in bytes.
@@ -30,10 +27,10 @@ const (
 	entryOverhead       = 32
 )
 
-// LargeBytes returns what the group counts in the group.Room.
-func (m *Machine) LargeBytes() int64 {
+// MemoryBytes returns what the group counts in the group.Room.
+func (m *Machine) MemoryBytes() int64 {
 	copies := min(1+m.header.Standbys, len(m.processes))
-	return int64(m.largeMemberBytes + ifLarge(m.topologyBytes()) + ifLarge(m.tasks*copies*taskOverhead))
+	return int64(m.bytes() + m.tasks*copies*taskOverhead)
 }
 
 // HasGrown reports whether the current event adds to the members or the topology. Other events must
@@ -51,13 +48,6 @@ func (m *Machine) checkBytes() error {
 		return consumergroup.Refuse(group.ErrGroupMaxSize, "The members and topology of the group would take more than %d MiB.", maxGroupBytes>>20)
 	}
 	return nil
-}
-
-func ifLarge(size int) int {
-	if size <= usualBytes {
-		return 0
-	}
-	return size
 }
 
 func (m *member) size() int {
