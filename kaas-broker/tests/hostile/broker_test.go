@@ -25,6 +25,8 @@ func start(t *testing.T, options harness.Options) *harness.Broker {
 	t.Helper()
 	harness.NeedKaas(t)
 	options.Orderly = true
+	// The broker's limits follow its memory, so this gives it the chart's 1 GiB on any machine.
+	options.Env = append(options.Env, "GOMEMLIMIT=922MiB")
 	return harness.Start(t, options)
 }
 

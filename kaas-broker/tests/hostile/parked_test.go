@@ -11,7 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
-// parkedBound is what joins may take that wait: 128 MiB of what members offer, the frames that it
+// parkedBound is what joins may take that wait: 64 MiB of what members offer, the frames that it
 // came in, and half as much again in garbage.
 const parkedBound = 500 * mib
 
@@ -38,8 +38,8 @@ func TestJoinsThatWait(t *testing.T) {
 		}
 	}
 	t.Logf("%d joins wait, %d are refused", waiting, refused)
-	if waiting != 8 || refused != 32 {
-		t.Errorf("%d joins of 15 MiB wait and %d are refused, want 8 within 128 MiB and 32", waiting, refused)
+	if waiting != 4 || refused != 36 {
+		t.Errorf("%d joins of 15 MiB wait and %d are refused, want 4 within 64 MiB and 36", waiting, refused)
 	}
 	connection := dial(t, broker.Bootstrap())
 	if _, err := connection.Call(offering("usual", 1000), 300*time.Millisecond); !isTimeout(err) {

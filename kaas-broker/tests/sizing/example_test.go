@@ -3,13 +3,10 @@
 package sizing
 
 import (
-	"bytes"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
-	"strconv"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -77,29 +74,11 @@ func BenchmarkExample(b *testing.B) {
 	b.ReportMetric(float64(sizeOf(filepath.Join(c.Brokers[0].Dir(), "__cluster")))/mebibyte, "cluster-dir-MiB")
 }
 
-// limited returns the options of a broker that starts in a new cgroup with the example's limit. The
-// cgroup is below that of this process, whose own limit thus still applies.
+// limited returns the options of a broker that starts with the example's limit.
 func limited(b *testing.B) harness.Options {
-	own, err := os.ReadFile("/proc/self/cgroup")
-	must.Succeed(b, err)
-	match := regexp.MustCompile(`(?m):memory:(.*)$`).FindSubmatch(own)
-	if match == nil {
-		b.Skip("needs the memory controller of cgroup v1")
-	}
-	cgroup, err := os.MkdirTemp(filepath.Join("/sys/fs/cgroup/memory", string(match[1])), "kaas-sizing-") //nolint:usetesting // it is a cgroup
-	if err != nil {
-		b.Skipf("needs root: %v", err)
-	}
-	b.Cleanup(func() {
-		peak, _ := os.ReadFile(filepath.Join(cgroup, "memory.max_usage_in_bytes"))
-		b.Logf("peak bytes of the cgroup, with its page cache: %s", bytes.TrimSpace(peak))
-		must.Succeed(b, os.Remove(cgroup))
-	})
-	must.Succeed(b, os.WriteFile(filepath.Join(cgroup, "memory.limit_in_bytes"), []byte(strconv.Itoa(exampleLimit)), 0))
-	// A broker reads its limit at the start, so it must be in the cgroup before that.
-	script := filepath.Join(b.TempDir(), "kaas")
-	must.Succeed(b, os.WriteFile(script, []byte("#!/bin/sh\necho $$ >\"$CGROUP/cgroup.procs\" && exec \"$PROGRAM\" \"$@\"\n"), 0o700))
-	return harness.Options{Binary: script, Env: []string{"CGROUP=" + cgroup, "PROGRAM=" + harness.Binary(b)}}
+	container := harness.NewContainer(b, exampleLimit, 0)
+	b.Cleanup(func() { b.Logf("peak bytes of the cgroup, with its page cache: %d", container.PeakMemory()) })
+	return container.Options(b, harness.Options{})
 }
 
 // sizeOf adds up the files below a directory, except for those that are deleted meanwhile.
