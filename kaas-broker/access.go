@@ -19,6 +19,7 @@ func (b *Broker) openAccess(context.Context) error {
 	b.policies.Follow(b.acls.Apply)
 	b.policies.Follow(b.settings.Apply)
 	b.policies.Follow(b.throttle.Apply)
+	b.policies.Follow(b.memory.countUsers)
 	return nil
 }
 

@@ -69,6 +69,7 @@ type Broker struct {
 	settings       *access.Settings
 	authentication *access.Authentication
 	throttle       *throttle.Throttle
+	memory         *memory
 	limits         *usage.Limits // nil without Options.TopicLimit
 	audit          *audit.Log
 
@@ -127,7 +128,7 @@ func Open(ctx context.Context, o Options) (*Broker, error) {
 	o.Logger = levels.Follow(o.Logger)
 	b := &Broker{
 		options: o, config: o.Config, log: o.Logger, levels: levels, audit: auditLog, started: time.Now(),
-		decodeCounters: &batch.Tripwires{}, traffic: traffic.New(), fenced: make(chan error, 1),
+		decodeCounters: &batch.Tripwires{}, traffic: traffic.New(), fenced: make(chan error, 1), memory: newMemory(),
 	}
 	for _, step := range []func(context.Context) error{
 		b.openCounters,

@@ -26,6 +26,8 @@ func (b *Broker) openDataPlane(context.Context) error {
 	b.producerIDs = producerids.New(b.stores)
 	b.policies.Follow(b.producerIDs.Announce)
 	b.groups = coordinator.New(b.coordinatorOptions())
+	b.memory.Track(limits.Coordinator, b.groups.MemoryBytes)
+	b.followAssignedMemory()
 	b.openFetcher()
 	b.openSnapshots()
 	return b.cluster.Attach(dataplane.Plane{Partitions: b.partitions, Groups: b.groups, Mirrors: b.fetcher, Snapshots: b.snapshots})
@@ -68,6 +70,7 @@ func (b *Broker) coordinatorOptions() coordinator.Options {
 			MaxSessionTimeout:     c.MaxSessionTimeout,
 			MaxSize:               c.MaxSize,
 			InitialRebalanceDelay: c.InitialRebalanceDelay,
+			Room:                  b.memory.members,
 		},
 		Consumers: b.consumerConfig(),
 		Shares:    b.shareGroupConfig(),
@@ -81,6 +84,7 @@ func (b *Broker) coordinatorOptions() coordinator.Options {
 		Transactions: transactionOptions(b.config.Transactions),
 		Features:     allFeatures,
 		ProducerIDs:  b.producerIDs,
+		Memory:       b.memory.coordinatorLimits,
 		SlotChanged:  b.changes.Notify,
 		Logger:       b.log,
 		Tripwires:    b.decodeCounters,

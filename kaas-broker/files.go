@@ -55,6 +55,7 @@ func (b *Broker) followOpenFiles(ctx context.Context) error {
 	b.limitConnections()
 	for {
 		b.closeSocketsFirstOnNFS()
+		b.followAssignedMemory()
 		select {
 		case <-changed:
 			b.limitConnections()

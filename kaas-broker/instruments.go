@@ -20,6 +20,7 @@ func (b *Broker) openInstruments(context.Context) (err error) {
 		Config: b.config, Version: b.options.Version, Started: b.started,
 		Engine: b.engine, RemoteOwner: b.remote.owner,
 		Cluster: b.cluster, Stores: b.stores, Catalog: b.catalog, Partitions: b.partitions, Groups: b.groups,
+		Memory: b.memory.MemoryBudget, Members: b.memory.members, CoordinatorLimits: b.memory.coordinatorLimits,
 		Limits: b.limits, StreamsApps: b.streamsApps,
 		Throttle: b.throttle, Traffic: b.traffic, DecodeCounters: b.decodeCounters, Server: b.server, Problems: b.observed.Problems, Waits: b.observed.Waits,
 		DeadLetters: b.deadLetters, OffsetEcho: b.offsetEcho, MirroredBytes: b.fetcher.CopiedBytes, Policy: b.policies.Current,

@@ -37,6 +37,9 @@ type Options struct {
 	// OpenFiles is how many files this process may open. New partitions that would need more are
 	// refused. 0: unknown.
 	OpenFiles int64
+	// Cores is how many client requests compute at once. With GOMAXPROCS above it, heartbeats and
+	// probes stay on time under any load. 0: no limit.
+	Cores int
 	// Memory holds all files, in either mode, so that they can outlive the broker. The caller
 	// closes it. nil: new memory in dev mode, the configured directories in single mode.
 	Memory vfs.FS

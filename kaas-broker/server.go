@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/limits"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/listeners"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/streamsapps"
@@ -25,7 +26,8 @@ func (b *Broker) openServer(context.Context) (err error) {
 	b.apis = b.servedAPIs(handlers.Table())
 	c := protocol.Config{
 		APIs: b.apis, CurrentFeatures: handlers.Features, Identity: &protocol.Identity{ClusterID: handlers.Broker.ClusterID, NodeID: handlers.Broker.NodeID},
-		Limits: listeners.Limits(b.config.Network), Quotas: b.throttle, AuthenticationFailed: b.authenticationFailed,
+		Limits: b.serverLimits(), ConnectionMemory: func() int64 { return b.memory.Limit(limits.Connections) },
+		Quotas: b.throttle, AuthenticationFailed: b.authenticationFailed,
 		Logger: b.log, MeterProvider: b.options.MeterProvider, TracerProvider: b.options.TracerProvider, ErrorName: observe.ErrorName,
 	}
 	for _, l := range b.config.Listeners {
@@ -37,9 +39,21 @@ func (b *Broker) openServer(context.Context) (err error) {
 	if b.server, err = protocol.New(c); err != nil {
 		return err
 	}
+	b.memory.Track(limits.Connections, b.server.ConnectionBytes)
 	b.settings.Follow(b.applySettings)
 	b.limitConnections()
 	return b.server.Listen()
+}
+
+// serverLimits divides the memory for requests between Produce and the others.
+func (b *Broker) serverLimits() protocol.Limits {
+	// More of them would only wait for the disk.
+	const usualProduceBytes = 48 << 20
+	l, requests := listeners.Limits(b.config.Network), b.memory.Requests()
+	l.TotalInFlightBytes = cmp.Or(min(l.TotalInFlightBytes, requests/2), min(usualProduceBytes, requests/4))
+	l.TotalPlainBytes = requests - l.TotalInFlightBytes
+	l.Turns = b.options.Cores
+	return l
 }
 
 // servedAPIs puts the layers around the handlers. A request passes Options.WrapAPI, forwarding and
@@ -96,6 +110,7 @@ func (b *Broker) handlerDeps() api.Deps {
 		Audit:      b.audit,
 		FetchQuota: b.throttle,
 		Limits:     b.limits,
+		Memory:     b.memory.MemoryBudget,
 
 		Verifications:  b.counters.Verifications,
 		Reasons:        b.counters.Reasons,

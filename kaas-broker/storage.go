@@ -55,7 +55,7 @@ func (b *Broker) openEngine() error {
 		Tripwires:         b.decodeCounters,
 		IODeadline:        deadline,
 		RetentionInterval: retention,
-		MaxProducers:      rememberedProducers(limits.Memory()),
+		MaxProducers:      b.memory.Producers(),
 		Cluster:           &b.enginePeers,
 		CommitInterval:    b.config.Storage.CommitInterval,
 		Journal:           storage.JournalOptions{BufferBytes: caches.JournalBuffer, Expected: b.enginePeers.expects},
@@ -92,24 +92,14 @@ func (b *Broker) cacheSizes() limits.Caches {
 	if b.remote.store != nil {
 		configured.Remote = b.config.RemoteStorage.CacheBytes
 	}
-	memory := limits.Memory()
-	caches := configured.Within(memory)
+	caches := configured.Within(b.memory.Limit(limits.Cached))
+	b.memory.Track(limits.Cached, caches.Total)
 	if caches != configured {
-		b.log.Warn().Int64("memory_limit_bytes", memory).Int64("tail_cache_bytes", caches.Tail).Int64("remote_cache_bytes", caches.Remote).
+		b.log.Warn().Int64("memory_limit_bytes", b.memory.Total()).Int64("tail_cache_bytes", caches.Tail).Int64("remote_cache_bytes", caches.Remote).
 			Int64("journal_buffer_bytes", caches.JournalBuffer).
-			Msg("reduced the caches to half of the memory limit; lower kaas.remote.cache.bytes, kaas.tail.cache.bytes or kaas.journal.buffer.bytes, or raise the limit")
+			Msg("reduced the caches to a fifth of the memory limit; lower kaas.remote.cache.bytes, kaas.tail.cache.bytes or kaas.journal.buffer.bytes, or raise the limit")
 	}
 	return caches
-}
-
-// rememberedProducers is how many idempotent producers all partitions together remember: they take
-// a sixteenth of the memory, at 400 bytes each, but there are not fewer than one partition may
-// have. 0, the engine's default, stands for a memory of unknown size.
-func rememberedProducers(memoryBytes int64) int {
-	if memoryBytes <= 0 {
-		return 0
-	}
-	return int(max(memoryBytes/16/400, 250_000))
 }
 
 func (o *Options) stores() stores.Options {

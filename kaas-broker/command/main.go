@@ -78,13 +78,13 @@ func runBroker(args, environ []string, stdout, stderr io.Writer, platform *Platf
 		defer beside(changes.paceCollector)()
 		defer beside(newTidier().run)()
 	}
-	tuneScheduler(environ)
-	return serve(c, log, stdout, platform, changes, stateDir(environ))
+	cores := tuneScheduler(environ)
+	return serve(c, log, stdout, platform, changes, stateDir(environ), cores)
 }
 
 // serve opens and runs the broker until a signal. The first one drains, the second ends the process
 // at once.
-func serve(c *config.Config, log zerolog.Logger, stdout io.Writer, platform *Platform, changes leaderChanges, stateDir string) int {
+func serve(c *config.Config, log zerolog.Logger, stdout io.Writer, platform *Platform, changes leaderChanges, stateDir string, cores int) int {
 	ctx, stop := untilSignal(log)
 	defer stop()
 	options, err := prepare(ctx, c, log, platform)
@@ -93,6 +93,7 @@ func serve(c *config.Config, log zerolog.Logger, stdout io.Writer, platform *Pla
 	}
 	options.OnLeaderChange = changes.note
 	options.StateDir = stateDir
+	options.Cores = cores
 	endTelemetry, err := platform.telemetry(ctx, &options)
 	if err != nil {
 		return ended(ctx, log, err, "kaas cannot start")

@@ -26,7 +26,7 @@ var networkKeys = []Key{
 	counted(ignored("num.io.threads", configdef.TypeInt, "8", dynamic)),
 	counted(ignored("num.network.threads", configdef.TypeInt, "3", dynamic)),
 	served("queued.max.request.bytes", configdef.TypeLong, "-1", static, nil,
-		"Memory for Produce requests, across all connections. A value below 1 means 48 MiB."),
+		"Memory for Produce requests, across all connections. A value below 1 means 48 MiB, or a sixteenth of the memory if that is less. An eighth of the memory is the most."),
 	ignored("queued.max.requests", configdef.TypeInt, "500", static),
 	ignored("request.timeout.ms", configdef.TypeInt, "30000", static),
 	ignored("socket.connection.setup.timeout.max.ms", configdef.TypeLong, "30000", static),

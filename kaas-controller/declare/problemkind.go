@@ -44,6 +44,11 @@ const (
 	BrokerUnreachable ProblemKind = "BrokerUnreachable"
 	// RequestsSlow means that requests of producers or consumers wait for seconds, whatever the cause.
 	RequestsSlow ProblemKind = "RequestsSlow"
+	// ShortOfMemory means that a broker's memory budget delays connections or requests, or refuses new
+	// groups, members, offsets or transactional ids.
+	ShortOfMemory ProblemKind = "ShortOfMemory"
+	// ShortOfCPU means that requests wait for over a second before a broker works on them.
+	ShortOfCPU ProblemKind = "ShortOfCPU"
 	// RevocationPending means that revoked access is still in force, may be, or returns at a restart.
 	RevocationPending ProblemKind = "RevocationPending"
 	// CertificateExpired means that a listener's TLS certificate or client CA has expired.
@@ -72,8 +77,8 @@ const (
 	TeamAlmostFull ProblemKind = "TeamAlmostFull"
 	// TeamsOvercommitted means that the sum of all TopicLimit.MaxBytes exceeds the volumes.
 	TeamsOvercommitted ProblemKind = "TeamsOvercommitted"
-	// CoordinatorMemoryLow means that a broker's memory may soon be too small for its groups and
-	// transactional ids, with those that it would take over from a failed broker.
+	// CoordinatorMemoryLow means that a broker's groups, offsets and transactional ids take over
+	// 80% of the memory that they may have.
 	CoordinatorMemoryLow ProblemKind = "CoordinatorMemoryLow"
 	// GroupMetricsOmitted means that an active group has no lag metric, because of the limit on
 	// series.
@@ -190,6 +195,8 @@ var problemClasses = [...]ProblemClass{
 	{WritesFailing, SeverityError, ScopeBroker, "KaasWritesFailing"},
 	{BrokerSlow, SeverityError, ScopeCluster, "KaasBrokerSlow"},
 	{BrokerUnreachable, SeverityError, ScopeBroker, "KaasProblem"},
+	{ShortOfMemory, SeverityError, ScopeBroker, "KaasShortOfMemory"},
+	{ShortOfCPU, SeverityError, ScopeBroker, "KaasShortOfCPU"},
 	{RequestsSlow, SeverityError, ScopeBroker, "KaasProblem"},
 	{RevocationPending, SeverityError, ScopeCluster, "KaasRevocationPending"},
 	{CertificateExpired, SeverityError, ScopeBroker, "KaasCertificateExpiring"},

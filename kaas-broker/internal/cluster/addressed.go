@@ -49,6 +49,7 @@ func (f *forwarder) sendTo(ctx context.Context, node int32, r *protocol.Request)
 	if !reachable { // a wait would also delay the client's later requests
 		return nil, fmt.Errorf("broker %d is fenced, or does not answer other brokers either", node)
 	}
+	defer protocol.Pause(ctx)()
 	envelope := envelopeOf(r)
 	f.complete(&envelope, r.Message)
 	body, err := f.peers.at(address).Forward(ctx, envelope)

@@ -75,7 +75,9 @@ func (f *forwarder) forwarding(route api.Route) protocol.StartFunc {
 			return route.Start(ctx, r)
 		}
 		return func(ctx context.Context) (protocol.Reply, error) {
+			resume := protocol.Pause(ctx)
 			response, err := f.send(ctx, r.Message, envelopeOf(r), r.Received)
+			resume()
 			switch {
 			case err == nil:
 				return protocol.Reply{Message: response, Throttle: throttle.Reported(response)}, nil

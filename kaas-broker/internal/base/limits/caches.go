@@ -3,11 +3,13 @@ package limits
 // Caches are the sizes of a broker's caches, in bytes. 0 stands for a cache that is not used.
 type Caches struct{ Tail, Remote, JournalBuffer int64 }
 
-// Within reduces the caches in proportion until they take at most half of the memory, which is 0
-// if unknown. The other half is for requests and for garbage, which grows with the caches.
-func (c Caches) Within(memory int64) Caches {
-	allowed, total := float64(memory/2), float64(c.Tail)+float64(c.Remote)+float64(c.JournalBuffer)
-	if memory <= 0 || total <= allowed {
+// Total is the sum of the sizes.
+func (c Caches) Total() int64 { return c.Tail + c.Remote + c.JournalBuffer }
+
+// Within reduces the caches in proportion until they take at most so many bytes.
+func (c Caches) Within(bytes int64) Caches {
+	allowed, total := float64(bytes), float64(c.Tail)+float64(c.Remote)+float64(c.JournalBuffer)
+	if total <= allowed {
 		return c
 	}
 	const smallest = 1 << 20 // a huge cache must not turn another one off

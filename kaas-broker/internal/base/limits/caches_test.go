@@ -14,14 +14,13 @@ func TestCachesFitTheMemory(t *testing.T) {
 		memory           int64
 		configured, want limits.Caches
 	}{
-		"defaults":           {1024 * mib, caches(32, 128), caches(32, 128)},
-		"unknown memory":     {0, caches(32, 2048), caches(32, 2048)},
-		"remote alone":       {1024 * mib, caches(0, 2048), caches(0, 512)},
-		"tail alone":         {1024 * mib, caches(2048, 0), caches(512, 0)},
-		"too large together": {1024 * mib, caches(160, 480), caches(128, 384)},
-		"journal buffer":     {1024 * mib, limits.Caches{Tail: 256 * mib, JournalBuffer: 768 * mib}, limits.Caches{Tail: 128 * mib, JournalBuffer: 384 * mib}},
-		"one is huge":        {1024 * mib, limits.Caches{Tail: math.MaxInt64, Remote: mib}, limits.Caches{Tail: 512*mib - 1, Remote: mib}},
-		"the sum overflows":  {1024 * mib, limits.Caches{Tail: math.MaxInt64, Remote: math.MaxInt64}, caches(256, 256)},
+		"defaults":           {512 * mib, caches(32, 128), caches(32, 128)},
+		"remote alone":       {512 * mib, caches(0, 2048), caches(0, 512)},
+		"tail alone":         {512 * mib, caches(2048, 0), caches(512, 0)},
+		"too large together": {512 * mib, caches(160, 480), caches(128, 384)},
+		"journal buffer":     {512 * mib, limits.Caches{Tail: 256 * mib, JournalBuffer: 768 * mib}, limits.Caches{Tail: 128 * mib, JournalBuffer: 384 * mib}},
+		"one is huge":        {512 * mib, limits.Caches{Tail: math.MaxInt64, Remote: mib}, limits.Caches{Tail: 512*mib - 1, Remote: mib}},
+		"the sum overflows":  {512 * mib, limits.Caches{Tail: math.MaxInt64, Remote: math.MaxInt64}, caches(256, 256)},
 	} {
 		if got := test.configured.Within(test.memory); got != test.want {
 			t.Errorf("%s: %+v, want %+v", name, got, test.want)

@@ -1,3 +1,3 @@
-// Package limits knows the resource limits of the process. It fits caches to the memory limit, and
-// divides the file descriptors between partitions and connections. It keeps no state.
+// Package limits knows the resource limits of the process. It divides the memory between requests,
+// caches and state, and the file descriptors between partitions and connections.
 package limits

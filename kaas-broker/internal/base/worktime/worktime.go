@@ -9,6 +9,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
 // Watch measures one request. While one of several goroutines waits, the request counts as waiting.
@@ -38,14 +40,19 @@ func (w *Watch) Worked() time.Duration {
 	return w.worked
 }
 
-// Pause says that the request of the context begins to wait. Call resume when it goes on.
+// Pause says that the request of the context begins to wait, and lets another one have its turn
+// (protocol.Pause). Call resume when it goes on.
 func Pause(ctx context.Context) (resume func()) {
+	awaitTurn := protocol.Pause(ctx)
 	w, measured := ctx.Value(watchKey{}).(*Watch)
 	if !measured {
-		return func() {}
+		return awaitTurn
 	}
 	w.pause()
-	return w.resume
+	return func() {
+		awaitTurn()
+		w.resume()
+	}
 }
 
 func (w *Watch) pause() {

@@ -170,10 +170,10 @@ func machineChecks() []check {
 		remedy: "Give it more memory. In the chart, raise broker.resources.limits.memory.",
 		run:    eachBroker(memory).unless(unknownMemory),
 	}, {
-		name: "cpu-limit", goal: "Brokers have no CPU limit.", page: "operate/sizing.md#brokers",
-		risk:   "A throttled broker misses heartbeats, and is fenced.",
-		remedy: "Remove the limit, and keep the request. In the chart, remove broker.resources.limits.cpu.",
-		run:    when(func(b *adminapi.Checkup) bool { return b.Machine.CPULimit > 0 }, "its control group has a CPU limit"),
+		name: "cpu-limit", goal: "A CPU limit is at least 100 millicores.", page: "operate/sizing.md#brokers",
+		risk:   "Below that, a broker's own work leaves little for clients.",
+		remedy: "Raise the limit. In the chart, raise broker.resources.limits.cpu.",
+		run:    when(hasTinyCPULimit, "its CPU limit is lower"),
 	}, {
 		name: "open-files", goal: "Each broker may open all partitions.", page: "reference/limits.md#open-files",
 		risk:   "After a failover, the broker lacks files for partitions or connections.",
@@ -185,4 +185,9 @@ func machineChecks() []check {
 		remedy: "Synchronize the machines' clocks with NTP.",
 		run:    clocks,
 	}}
+}
+
+func hasTinyCPULimit(b *adminapi.Checkup) bool {
+	const leastCores = 0.1
+	return b.Machine.CPULimit > 0 && b.Machine.CPULimit < leastCores
 }

@@ -98,7 +98,7 @@ func TestEachCheckFindsOnlyItsFault(t *testing.T) {
 		{"brokers", "only one", func(*checkup) { s.Brokers = s.Brokers[:1] }},
 		{"brokers", "broker 1: on the same machine as broker 0", func(b *checkup) { b.Machine.BootID = "1" }},
 		{"memory", "900 of 1024 MiB", func(b *checkup) { b.Machine.MemoryUsed = 900 << 20 }},
-		{"cpu-limit", "limit", func(b *checkup) { b.Machine.CPULimit = 0.5 }},
+		{"cpu-limit", "limit", func(b *checkup) { b.Machine.CPULimit = 0.05 }},
 		{"open-files", "1024", func(b *checkup) { b.Machine.FileLimit = 1024 }},
 		{"clocks", "broker 1: the clock is at least 2s ahead", func(b *checkup) { b.Time = noon.Add(-2 * time.Second) }},
 		{"", "", func(b *checkup) { b.Time, s.Brokers[0].Received = noon.Add(2*time.Second), noon.Add(3*time.Second) }},

@@ -40,7 +40,10 @@ type Options struct {
 	Policies  *access.Policies
 	Settings  *access.Settings
 	DataPlane *dataplane.Ref
-	Files     limits.FileBudget
+	// CheckMemory refuses a number of partitions for the whole cluster.
+	CheckMemory func(partitions int) error
+
+	Files limits.FileBudget
 	// RemoteOwner knows whether this cluster may write to remote storage. It may be nil.
 	RemoteOwner *remoteowner.Monitor
 	// SourceDialer connects to the sources of mirrors.

@@ -100,7 +100,7 @@ func (t *Term) storeOptions() metastore.Options {
 		VolumeKnown:   t.Stores.Cluster.VolumeKnown,
 		Resolve:       t.resolveTopic,
 		KeptSettings:  t.keptSettings,
-		CheckCapacity: t.Files.Check,
+		CheckCapacity: func(partitions int) error { return cmp.Or(t.Files.Check(partitions), t.CheckMemory(partitions)) },
 		TopicLimit:    t.TopicLimit,
 		Abandon:       t.DataPlane.CloseTopic,
 		Returns:       returns{t},

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/worktime"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/brokerconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
@@ -143,6 +144,7 @@ func (h *Handlers) alterSettings(ctx context.Context, all []*alteration, validat
 	ctx, end := context.WithTimeout(ctx, alterTimeout)
 	defer end()
 	// Like those of topics, settings are answered once they are durable: they revoke no access.
+	defer worktime.Pause(ctx)()
 	if _, err := h.Policies.Change(ctx, edit); err != nil && !errors.Is(err, errNothingNew) && !errors.Is(err, office.ErrUnconfirmed) {
 		for _, a := range planned {
 			if a.err == nil {

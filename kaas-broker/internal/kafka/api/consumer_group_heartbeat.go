@@ -18,8 +18,7 @@ package api
 //   - Member id, instance id and rack are limited to 1,024 bytes, a subscription to 100,000
 //     topics and 4 MiB, and the owned partitions to 1,000,000 (INVALID_REQUEST).
 //   - The ids and subscriptions of a group are limited to 64 MiB (GROUP_MAX_SIZE_REACHED). Members
-//     with more than 64 KiB, and groups with more than 1,024 partitions at 64 bytes each, share the
-//     128 MiB of JoinGroup (COORDINATOR_NOT_AVAILABLE).
+//     count against the memory budget (COORDINATOR_NOT_AVAILABLE).
 //   - In an upgrade, a classic member revokes partitions that this broker does not know before
 //     other members get any of that topic (Kafka forgets them).
 //   - A member that joins without topics gets no share of the target assignment (Kafka may give it

@@ -25,6 +25,9 @@ package api
 // request, but keeps what it last reported. Otherwise the response is sent even if it exceeds the
 // quota, or a batch larger than the quota would never arrive.
 //
+// A broker that is short of CPU or memory responds without records to a request that has queued for
+// 10 s, and ends the wait of one whose memory others need.
+//
 // Deviations:
 //   - A partition that has reached partition_max_bytes ends the wait, even below min_bytes (Kafka
 //     waits).
@@ -92,6 +95,10 @@ type fetchCall struct {
 	parked   int               // partitions of the session that have no row
 	records  bool              // a row has some
 
+	// For converted records, in bytes: those of this pass so far, and their reserved memory.
+	taken   int
+	charged int64
+
 	one fetchBuffer
 }
 
@@ -115,6 +122,9 @@ func (h *Handlers) fetch(_ context.Context, r *protocol.Request, request *kmsg.F
 func (c *fetchCall) finish(ctx context.Context) (protocol.Reply, error) {
 	if level := c.request.IsolationLevel; level != readUncommitted && level != readCommitted {
 		return c.refuseEach(kerr.UnknownServerError), nil
+	}
+	if c.asked.Overdue() {
+		return c.postpone(time.Millisecond), nil
 	}
 	if h := c.handlers; h.FetchQuota != nil {
 		allowance, wait := h.FetchQuota.Allowance(c.asked)
@@ -157,9 +167,15 @@ func (c *fetchCall) begin() error {
 	if c.request.Version >= fetchWithLimit {
 		c.maxBytes = min(c.maxBytes, max(int(c.request.MaxBytes), 0))
 	}
+	if c.request.Version < fetchWithV2 {
+		// Half leaves room for a first batch above the limit, and for other requests.
+		c.maxBytes = int(min(int64(c.maxBytes), c.asked.MaxCharge()/convertedCopies/2))
+	}
 	c.omitsMoved = !c.session.Incremental() && isFullFetchOfPlatformatic(c.conn, c.request)
 	c.minBytes = min(int(c.request.MinBytes), c.maxBytes)
-	c.poll = c.handlers.newLongPoll(c.conn.Draining(), c.maxBytes, time.Duration(c.request.MaxWaitMillis)*time.Millisecond)
+	// The time in the queue counts as waiting, which spares an overloaded broker the watches.
+	maxWait := max(time.Duration(c.request.MaxWaitMillis)*time.Millisecond-c.asked.Queued(), 0)
+	c.poll = c.handlers.newLongPoll(c.asked, c.maxBytes, maxWait)
 	c.poll.woken = c.session.Woken()
 	c.poll.unparkAll = c.unparkAll
 	c.pooled = fetchRows.Get().(*[]fetchRow)

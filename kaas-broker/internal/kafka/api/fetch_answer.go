@@ -40,7 +40,10 @@ func (c *fetchCall) refuseEach(err error) protocol.Reply {
 
 // postpone answers a throttled client, without records (KIP-219).
 func (c *fetchCall) postpone(wait time.Duration) protocol.Reply {
-	id, err := c.handlers.sessions.Postpone(sessionRequest(c.request))
+	id, err := fetchsession.NoSession, error(nil)
+	if c.request.SessionID != fetchsession.NoSession {
+		id, err = c.handlers.sessions.Postpone(sessionRequest(c.request))
+	}
 	reply := c.refuse(err)
 	response := reply.Message.(*kmsg.FetchResponse)
 	response.SessionID = id

@@ -22,11 +22,9 @@ func (c *fetchCall) readConverted(ctx context.Context, row *fetchRow, wanted *fe
 		magic = 1
 	}
 	for offset := wanted.Offset; ; {
-		var data []byte
-		var more bool
-		var err error
-		if stalled := c.asked.Guard(ctx, func() { data, more, err = readBytes(row.partition, offset, o) }); stalled != nil || err != nil {
-			return cmp.Or(stalled, err)
+		data, more, err := c.readBytes(ctx, row.partition, offset, o)
+		if err != nil {
+			return err
 		}
 		if data == nil {
 			return row.ended()
@@ -67,28 +65,57 @@ func (c *fetchCall) convertDown(ctx context.Context, levels batch.Levels, data [
 		whole, rest = whole+len(b), after
 	}
 	if compressed {
-		release, err := c.handlers.decodes.takeLarge(ctx)
-		if err != nil {
+		large := c.handlers.decodes.large
+		if err := large.acquire(ctx); err != nil {
 			return nil, 0, err
 		}
-		defer release()
+		defer large.release()
 	}
 	converted, err = levels.DownConvertFrom(data[:whole], magic, from, c.handlers.DecodeCounters)
 	return converted, next, err
 }
 
+// convertedCopies is how often converted records are in memory: as they are stored, and in a buffer
+// that grows by copying.
+const convertedCopies = 3
+
 // readBytes returns a section's bytes, and whether more records follow them.
-func readBytes(p *storage.Partition, offset int64, o storage.ReadOptions) (data []byte, more bool, err error) {
-	section, err := p.Read(offset, o)
+func (c *fetchCall) readBytes(ctx context.Context, p *storage.Partition, offset int64, o storage.ReadOptions) (data []byte, more bool, err error) {
+	var section *storage.Section
+	stalled := c.asked.Guard(ctx, func() { section, err = p.Read(offset, o) })
 	if section == nil {
-		return nil, false, err
+		return nil, false, cmp.Or(stalled, err)
 	}
 	defer section.Release()
+	if stalled != nil {
+		return nil, false, stalled
+	}
+	if err := c.chargeConverted(ctx, section.Size()); err != nil {
+		return nil, false, err
+	}
 	data = make([]byte, section.Size())
-	if n, err := section.ReadAt(data, 0); n < len(data) {
+	n := 0
+	if stalled := c.asked.Guard(ctx, func() { n, err = section.ReadAt(data, 0) }); stalled != nil {
+		return nil, false, stalled
+	}
+	if n < len(data) {
 		return nil, false, &storage.StorageError{Op: "read log", Path: "section", Err: err}
 	}
 	return data, section.More(), nil
+}
+
+// chargeConverted reserves memory for one more section of this pass. A later pass replaces the
+// sections, so it needs only what exceeds the earlier ones.
+func (c *fetchCall) chargeConverted(ctx context.Context, bytes int64) error {
+	needed := convertedCopies * (int64(c.taken) + bytes)
+	if needed <= c.charged {
+		return nil
+	}
+	if err := c.asked.Charge(ctx, needed-c.charged); err != nil {
+		return err
+	}
+	c.charged = needed
+	return nil
 }
 
 // memorySection is a section in memory.

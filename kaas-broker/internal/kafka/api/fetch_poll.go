@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/worktime"
+	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
@@ -47,6 +48,7 @@ type longPoll struct {
 	handlers        *Handlers
 	began, deadline time.Time
 	draining, stop  <-chan struct{} // either ends the poll
+	wanted          <-chan struct{} // so does this, when others need its memory
 	loads           storage.Loads
 
 	// Only Fetch has parked partitions, which its passes skip.
@@ -68,13 +70,14 @@ type watch struct {
 	stop   func()
 }
 
-func (h *Handlers) newLongPoll(draining <-chan struct{}, maxBytes int, maxWait time.Duration) longPoll {
+func (h *Handlers) newLongPoll(r *protocol.Request, maxBytes int, maxWait time.Duration) longPoll {
 	now := time.Now()
 	return longPoll{
 		handlers: h,
 		began:    now,
 		deadline: now.Add(maxWait),
-		draining: draining,
+		draining: r.Conn.Draining(),
+		wanted:   r.MemoryWanted(),
 		loads:    storage.Loads{MaxBytes: maxBytes, MaxWait: min(max(maxWait, minLoadWait), maxLoadWait)},
 	}
 }
@@ -167,6 +170,7 @@ func (p *longPoll) sleep(ctx context.Context, wait time.Duration) {
 	case <-p.timer.C:
 	case <-p.draining:
 	case <-p.stop:
+	case <-p.wanted:
 	case <-ctx.Done():
 	}
 }
@@ -175,6 +179,7 @@ func (p *longPoll) ended(ctx context.Context) bool {
 	select {
 	case <-p.draining:
 	case <-p.stop:
+	case <-p.wanted:
 	default:
 		return ctx.Err() != nil
 	}

@@ -196,6 +196,7 @@ func (c *fetchCall) readOne(ctx context.Context, i int, snapshot *catalog.Snapsh
 		o.AtLeastOneBatch, o.NoPartialFirstBatch = taken == 0, true
 	}
 	if c.request.Version < fetchWithV2 {
+		c.taken = taken
 		err = c.readConverted(ctx, row, wanted, o)
 	} else {
 		o.Committed, o.Pinned = c.request.IsolationLevel == readCommitted, c.pinned

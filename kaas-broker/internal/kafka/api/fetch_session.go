@@ -48,13 +48,31 @@ func sessionRequest(request *kmsg.FetchRequest) fetchsession.Request {
 			session.Wanted = append(session.Wanted, wantedOf(request.Version, topic, &topic.Partitions[i]))
 		}
 	}
-	session.Wanted = eachOnce(session.Wanted)
+	if mayRepeat(request) {
+		session.Wanted = eachOnce(session.Wanted)
+	}
 	for _, topic := range request.ForgottenTopics {
 		for _, partition := range topic.Partitions {
 			session.Forgotten = append(session.Forgotten, fetchsession.Key{Topic: topic.Topic, TopicID: topic.TopicID, Partition: partition})
 		}
 	}
 	return session
+}
+
+// mayRepeat is false if each topic is named once, with its partitions in order. That is much cheaper to
+// check than all pairs of topic and partition.
+func mayRepeat(request *kmsg.FetchRequest) bool {
+	topics := make(map[fetchsession.Key]struct{}, len(request.Topics))
+	for t := range request.Topics {
+		topic := &request.Topics[t]
+		topics[fetchsession.Key{Topic: topic.Topic, TopicID: topic.TopicID}] = struct{}{}
+		for i := 1; i < len(topic.Partitions); i++ {
+			if topic.Partitions[i].Partition <= topic.Partitions[i-1].Partition {
+				return true
+			}
+		}
+	}
+	return len(topics) < len(request.Topics)
 }
 
 // fewWanted is how many partitions are compared with one another rather than put into a map, which

@@ -16,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/limits"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/loglevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/traffic"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/wakeup"
@@ -150,6 +151,8 @@ type Deps struct {
 	FetchQuota FetchQuota
 	// Limits refuses the records of teams that have reached their byte limit; nil: no limits.
 	Limits *usage.Limits
+	// Memory limits fetch sessions and decompression; nil: as for a memory of unknown size.
+	Memory *limits.MemoryBudget
 	// Problems are described to `kaas status`; nil: there are none.
 	Problems *problems.Board
 	// Checkup serves `kaas doctor`. Without it, those requests are ignored.
@@ -193,7 +196,7 @@ type Handlers struct {
 
 	workDir  string // that relative paths of volumes begin at
 	sessions *fetchsession.Cache
-	decodes  decodeLimiter
+	decodes  decompression
 	timers   timers
 	surveys  surveys
 	latest   atomic.Pointer[policyValues]
@@ -238,12 +241,17 @@ func New(d Deps) *Handlers {
 	if d.Now == nil {
 		d.Now = time.Now
 	}
+	if d.Memory == nil {
+		d.Memory = limits.NewMemoryBudget(0)
+	}
+	sessions := fetchsession.New(d.Config.Fetch.SessionSlots, func() int64 { return d.Memory.Limit(limits.FetchSessions) })
+	d.Memory.Track(limits.FetchSessions, sessions.Bytes)
 	workDir, _ := os.Getwd() // without one, a relative path is reported as it is
 	return &Handlers{
 		Deps:     d,
 		workDir:  workDir,
-		sessions: fetchsession.New(d.Config.Fetch.SessionSlots),
-		decodes:  newDecodeLimiter(),
+		sessions: sessions,
+		decodes:  newDecompression(d.Memory),
 
 		streamsEnabled: d.Config.Values.StreamsGroups().Enabled,
 	}

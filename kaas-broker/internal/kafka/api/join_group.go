@@ -10,7 +10,7 @@ package api
 //
 // Deviations:
 //   - The metadata of a group's members is limited to 16 MiB in total (GROUP_MAX_SIZE_REACHED).
-//   - Members with more than 64 KiB share 128 MiB across all groups (COORDINATOR_NOT_AVAILABLE).
+//   - Members count against the memory budget, and those above 64 KiB get half of it (COORDINATOR_NOT_AVAILABLE).
 //   - In a group of the consumer protocol, a member may offer 4 MiB (GROUP_MAX_SIZE_REACHED), and a
 //     malformed subscription gets INCONSISTENT_GROUP_PROTOCOL (Kafka: UNKNOWN_SERVER_ERROR).
 //   - A protocol that is named twice counts once (Kafka: UNKNOWN_SERVER_ERROR).

@@ -95,6 +95,9 @@ func (h *Handlers) metadata(ctx context.Context, r *protocol.Request, request *k
 	return response, ctx.Err()
 }
 
+// fewTopicBytes is the estimate below which repeated names are not worth a look at all topics.
+const fewTopicBytes = 1 << 20
+
 // metadataBytes estimates the response size.
 func (h *Handlers) metadataBytes(request *kmsg.MetadataRequest) int {
 	snapshot := h.Catalog.Snapshot()
@@ -108,7 +111,7 @@ func (h *Handlers) metadataBytes(request *kmsg.MetadataRequest) int {
 			named += bytesOf(topic)
 		}
 	}
-	if request.Topics != nil && named < freeAnswer {
+	if request.Topics != nil && named < fewTopicBytes {
 		return named
 	}
 	all := rowBytes * len(request.Topics)

@@ -69,7 +69,7 @@ func (h *Handlers) shareFetch(_ context.Context, r *protocol.Request, request *k
 			if request.MaxBytes <= 0 { // no records, as in Kafka; without the wait a client would spin
 				fetch.MaxRecords = 0
 			}
-			c.poll(ctx, deadline, fetch)
+			c.poll(ctx, r, deadline, fetch)
 		}
 		if request.ShareSessionEpoch != sharesession.InitialEpoch {
 			c.order = slices.DeleteFunc(c.order, func(id sharesession.Partition) bool {

@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/sharesession"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/sharepartition"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
+	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
@@ -34,10 +35,10 @@ type shareTarget struct {
 }
 
 // poll acquires records from the session's partitions, and adds them and any errors to the rows.
-func (c *shareCall) poll(ctx context.Context, deadline time.Time, fetch sharepartition.Fetch) {
+func (c *shareCall) poll(ctx context.Context, r *protocol.Request, deadline time.Time, fetch sharepartition.Fetch) {
 	entries, first := c.handlers.ShareSessions.NextFetch(c.session)
 	p := sharePoll{shareCall: c, fetch: fetch, targets: make([]shareTarget, len(entries))}
-	p.longPoll = c.handlers.newLongPoll(c.conn.Draining(), int(fetch.MaxBytes), time.Until(deadline))
+	p.longPoll = c.handlers.newLongPoll(r, int(fetch.MaxBytes), time.Until(deadline))
 	p.longPoll.stop = c.session.Done()
 	p.fetch.Loads = &p.longPoll.loads
 	for i := range p.targets {

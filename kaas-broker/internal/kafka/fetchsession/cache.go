@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -30,25 +31,28 @@ const (
 	// protectedFor is how long a session is safe from eviction after its last use, and a small one
 	// after its creation (Kafka's MIN_INCREMENTAL_FETCH_SESSION_EVICTION_MS).
 	protectedFor = 2 * time.Minute
-	// maxBytes bounds what all sessions hold together, about a million partitions.
-	maxBytes = 256 << 20
 )
 
 // Cache holds the sessions of one broker.
 type Cache struct {
-	slots int
+	slots    int
+	maxBytes func() int64
+	bytes    atomic.Int64 // of all sessions; changed under the mutex
 
 	mutex    sync.Mutex
 	sessions map[int32]*session
-	bytes    int64 // bytes of all sessions
 	oldest   *session
 	newest   *session // ends of the list in order of last use
 }
 
-// New returns a cache of so many sessions; with 0 no session is ever made.
-func New(slots int) *Cache {
-	return &Cache{slots: slots, sessions: make(map[int32]*session)}
+// New returns a cache of so many sessions; with 0 no session is ever made. maxBytes says how much
+// memory they may take now, and must not block.
+func New(slots int, maxBytes func() int64) *Cache {
+	return &Cache{slots: slots, maxBytes: maxBytes, sessions: make(map[int32]*session)}
 }
+
+// Bytes estimates the memory of all sessions. It takes no lock.
+func (c *Cache) Bytes() int64 { return c.bytes.Load() }
 
 // Len is the number of sessions.
 func (c *Cache) Len() int {
@@ -74,7 +78,7 @@ func (c *Cache) Begin(r Request) (*Fetch, error) {
 	case s.byID != r.ByID:
 		return nil, ErrTopicIDs
 	}
-	if c.bytes+s.growth(r.Wanted) > maxBytes {
+	if growth := s.growth(r.Wanted); growth > 0 && c.Bytes()+growth > c.maxBytes() {
 		// A client that gets this error starts a new session, and learns then whether the cache is
 		// full.
 		c.removeLocked(s)
@@ -82,7 +86,7 @@ func (c *Cache) Begin(r Request) (*Fetch, error) {
 	}
 	before := s.bytes
 	wanted := s.advance(r)
-	c.bytes += s.bytes - before
+	c.bytes.Add(s.bytes - before)
 	if len(s.index) == 0 {
 		c.removeLocked(s)
 		return &Fetch{cache: c, request: r}, nil
@@ -103,7 +107,7 @@ func (c *Cache) create(r Request, results []Result) int32 {
 		s.id = rand.Int32N(math.MaxInt32)
 	}
 	c.sessions[s.id] = s
-	c.bytes += s.bytes
+	c.bytes.Add(s.bytes)
 	c.touchLocked(s)
 	return s.id
 }
@@ -111,7 +115,7 @@ func (c *Cache) create(r Request, results []Result) int32 {
 // evictForLocked evicts the session used longest ago if that is long enough, as Kafka does, so that
 // a client that opens one session after another does not push out those of others.
 func (c *Cache) evictForLocked(fresh *session) bool {
-	for len(c.sessions) >= c.slots || c.bytes+fresh.bytes > maxBytes {
+	for len(c.sessions) >= c.slots || c.Bytes()+fresh.bytes > c.maxBytes() {
 		victim := c.oldest
 		if victim == nil || time.Since(victim.used) < protectedFor {
 			victim = c.smallerLocked(len(fresh.index))
@@ -149,7 +153,7 @@ func (c *Cache) remove(id int32) {
 func (c *Cache) removeLocked(s *session) {
 	s.close()
 	delete(c.sessions, s.id)
-	c.bytes -= s.bytes
+	c.bytes.Add(-s.bytes)
 	c.unlinkLocked(s)
 }
 

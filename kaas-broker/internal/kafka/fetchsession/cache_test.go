@@ -63,7 +63,7 @@ func TestRequestsOfASession(t *testing.T) {
 		{"all forgotten", fetchsession.Request{ID: 1, Epoch: 5, Forgotten: []fetchsession.Key{{Topic: "b"}, {Topic: "c"}}}, nil, nil},
 		{"gone", fetchsession.Request{ID: 1, Epoch: 6}, fetchsession.ErrNotFound, nil},
 	}
-	c := fetchsession.New(10)
+	c := fetchsession.New(10, memory)
 	id := open(t, c, "a", "b")
 	if id <= 0 {
 		t.Fatalf("session id %d", id)
@@ -114,7 +114,7 @@ func TestWhatIsLeftOut(t *testing.T) {
 		{"after that", fetchsession.Result{HighWatermark: 6, LogStart: 2}, false},
 		{"quiet", fetchsession.Result{HighWatermark: 6, LogStart: 2}, true},
 	}
-	c := fetchsession.New(1)
+	c := fetchsession.New(1, memory)
 	f, err := c.Begin(fetchsession.Request{Wanted: []fetchsession.Wanted{wanted("a", 0)}})
 	if err != nil {
 		t.Fatal(err)
@@ -140,7 +140,7 @@ func TestWhatIsLeftOut(t *testing.T) {
 }
 
 func TestPartitionsWithRecordsGoBehind(t *testing.T) {
-	c := fetchsession.New(1)
+	c := fetchsession.New(1, memory)
 	id := open(t, c, "a", "b", "c")
 	f, _ := c.Begin(fetchsession.Request{ID: id, Epoch: 1})
 	if _, err := f.End([]fetchsession.Result{{Records: true}, {}, {Records: true}}); err != nil {
@@ -155,7 +155,7 @@ func TestPartitionsWithRecordsGoBehind(t *testing.T) {
 func TestFullRequestsEndSessions(t *testing.T) {
 	for name, epoch := range map[string]int32{"closed": -1, "begun anew": 0} {
 		t.Run(name, func(t *testing.T) {
-			c := fetchsession.New(5)
+			c := fetchsession.New(5, memory)
 			id := open(t, c, "a")
 			f, err := c.Begin(fetchsession.Request{ID: id, Epoch: epoch, Wanted: []fetchsession.Wanted{wanted("b", 3)}})
 			if err != nil || !slices.Equal(topics(f), []string{"b@3"}) {
@@ -173,7 +173,7 @@ func TestFullRequestsEndSessions(t *testing.T) {
 }
 
 func TestOvertakenRequest(t *testing.T) {
-	c := fetchsession.New(1)
+	c := fetchsession.New(1, memory)
 	id := open(t, c, "a")
 	slow, _ := c.Begin(fetchsession.Request{ID: id, Epoch: 1})
 	if _, err := c.Begin(fetchsession.Request{ID: id, Epoch: 2}); err != nil {
@@ -186,7 +186,7 @@ func TestOvertakenRequest(t *testing.T) {
 
 func TestSlots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := fetchsession.New(2)
+		c := fetchsession.New(2, memory)
 		first, second := open(t, c, "a"), open(t, c, "b")
 		if id := open(t, c, "c"); id != 0 {
 			t.Errorf("a young session was evicted for %d", id)
@@ -218,15 +218,17 @@ func TestSlots(t *testing.T) {
 }
 
 func TestNoSlots(t *testing.T) {
-	c := fetchsession.New(0)
+	c := fetchsession.New(0, memory)
 	if id := open(t, c, "a"); id != 0 {
 		t.Errorf("session %d", id)
 	}
 }
 
+func memory() int64 { return 256 << 20 }
+
 func TestPartitionsAreBounded(t *testing.T) {
 	testtier.Change(t)
-	c := fetchsession.New(10)
+	c := fetchsession.New(10, memory)
 	r := fetchsession.Request{Wanted: make([]fetchsession.Wanted, 1<<20+1)}
 	for i := range r.Wanted {
 		r.Wanted[i].Partition = int32(i)
@@ -242,7 +244,7 @@ func TestPartitionsAreBounded(t *testing.T) {
 
 // The name of a topic that does not exist may have 32 KiB.
 func TestNamesAreBounded(t *testing.T) {
-	c := fetchsession.New(1000)
+	c := fetchsession.New(1000, memory)
 	names, sessions := make([]string, 100), 0
 	for i := range names {
 		names[i] = fmt.Sprintf("%032767d", i)
@@ -259,7 +261,7 @@ func TestNamesAreBounded(t *testing.T) {
 
 // A session cannot grow past the bound that a new one would not get past.
 func TestGrowthIsBounded(t *testing.T) {
-	c := fetchsession.New(10)
+	c := fetchsession.New(10, memory)
 	id := open(t, c, "a")
 	long := strings.Repeat("a", 32<<10)
 	const step = 1000

@@ -8,7 +8,7 @@ import (
 
 // A consumer begins a session, and then only asks for what is new.
 func Example() {
-	cache := fetchsession.New(1000)
+	cache := fetchsession.New(1000, func() int64 { return 64 << 20 })
 	begun, _ := cache.Begin(fetchsession.Request{Wanted: []fetchsession.Wanted{{Key: fetchsession.Key{Topic: "orders"}}}})
 	id, _ := begun.End([]fetchsession.Result{{HighWatermark: 5}})
 

@@ -18,7 +18,7 @@ func (l *idleLog) OnChange(func()) func() {
 
 func TestParkingKeepsOneSubscriptionForEachPartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		cache, log := fetchsession.New(1), &idleLog{}
+		cache, log := fetchsession.New(1, memory), &idleLog{}
 		var id, epoch int32
 		begin := func(r fetchsession.Request) *fetchsession.Fetch {
 			r.ID, r.Epoch = id, epoch

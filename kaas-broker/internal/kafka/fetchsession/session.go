@@ -95,9 +95,9 @@ func newSession(r Request, results []Result) *session {
 	return s
 }
 
-// entryBytes is about what one partition takes in memory, in its entry and in the index, without
-// the name of its topic.
-const entryBytes = 256
+// entryBytes is about what one partition takes in memory, without the name of its topic: in its
+// entry, in the index, and in the poll of a request that does not name it.
+const entryBytes = 512
 
 // size counts the topic name for each partition, because a client can make an unknown topic's name
 // arbitrarily long.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/limits"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/traffic"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
@@ -21,6 +22,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
@@ -51,6 +53,10 @@ type Broker struct {
 	OffsetEcho     *offsetecho.Echo // nil without the offsets topic
 	MirroredBytes  func() map[string]int64
 	Policy         func() *policy.Policy
+
+	Memory            *limits.MemoryBudget
+	Members           *group.Room
+	CoordinatorLimits func() coordinator.MemoryLimits
 
 	// Scraped is when the gauges were last read, by a scrape or for a push.
 	Scraped atomic.Pointer[time.Time]

@@ -41,6 +41,7 @@ type Gauges struct {
 	mirrorMissed, mirrorSourceUp, mirrorBytes            metric.Int64Observable
 	mirrorGroups, mirrorGroupsBlocked                    metric.Int64Observable
 	mirrorLag, mirrorOffsetsAge, roundTrip               metric.Float64Observable
+	memoryUsed, memoryLimit                              metric.Int64Observable
 	oldestTransaction, throttled, aclsAge                metric.Float64Observable
 }
 
@@ -120,7 +121,8 @@ func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 	ofCoordinator, coordinatorErr := g.createCoordinator(meter)
 	counters, countersErr := g.createCounters(meter)
 	times, timesErr := g.createTimes(meter)
-	return slices.Concat(all, ofCoordinator, counters, times), errors.Join(append(errs, coordinatorErr, countersErr, timesErr)...)
+	memory, memoryErr := g.createMemory(meter)
+	return slices.Concat(all, ofCoordinator, counters, times, memory), errors.Join(append(errs, memoryErr, coordinatorErr, countersErr, timesErr)...)
 }
 
 func (g *Gauges) createCounters(meter metric.Meter) ([]metric.Observable, error) {
@@ -200,6 +202,7 @@ func (g *Gauges) observe(_ context.Context, o metric.Observer) error {
 	g.observeTiering(o)
 	g.observeTraffic(o)
 	g.observeCoordinator(o)
+	g.observeMemory(o)
 	g.observeQuotas(o)
 	g.observeTeams(o)
 	return nil

@@ -33,6 +33,7 @@ func (b *Broker) FindProblems() []declare.Problem {
 		b.leadershipProblems(&partitions),
 		b.clusterProblems(),
 		connectionProblems(b.Server.Overloads()),
+		b.resourceProblems(),
 		b.Waits.problems(),
 		b.tieringProblems(),
 		b.backupProblems(),

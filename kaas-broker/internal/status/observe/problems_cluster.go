@@ -113,7 +113,7 @@ func connectionProblems(listeners []protocol.Overload) (f findings) {
 	for _, l := range listeners {
 		if time.Since(l.Waited) < overloadMemory {
 			f.addf(declare.ConnectionsWaiting, "new connections to listener %s wait at the connection limit: "+
-				"raise max.connections or the limit of open files, or find the client that leaks connections", l.Listener)
+				"raise max.connections, the limit of open files or the memory limit, or find the client that leaks connections", l.Listener)
 		}
 		if time.Since(l.Failed) < overloadMemory {
 			f.addf(declare.ConnectionsWaiting, "listener %s cannot accept connections: %v", l.Listener, l.Err)

@@ -114,6 +114,18 @@
         See [KaasPanic](../runbook.md#kaaspanic).
     - name: kaas.request.throttle
       attributes: [api]
+    - name: kaas.request.queue
+      attributes: [api]
+      advice: >-
+        See [KaasShortOfCPU](../runbook.md#kaasshortofcpu).
+    - name: kaas.request.turns.expired
+      attributes: [api]
+    - name: kaas.memory.used
+      attributes: [consumer]
+      advice: >-
+        See [KaasShortOfMemory](../runbook.md#kaasshortofmemory).
+    - name: kaas.memory.limit
+      attributes: [consumer]
     - name: kaas.quota.throttle
       attributes: [quota, user, client]
       advice: >-

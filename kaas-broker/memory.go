@@ -1,0 +1,75 @@
+package broker
+
+import (
+	"fmt"
+	"sync/atomic"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/limits"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/access"
+	"github.com/kaas-rs/kaas/kaas-controller/policy"
+	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+)
+
+// memberCopies is how often a member's bytes are in memory while its group is stored: in the group,
+// in the response to its leader, and encoded.
+const memberCopies = 3
+
+// memory applies the memory budget to what moves between brokers. Growth must leave room for the
+// share of a broker that fails.
+type memory struct {
+	*limits.MemoryBudget
+
+	members *group.Room
+	// These follow the assignment, see Broker.followAssignedMemory.
+	brokers, partitions, slots atomic.Int64
+	users                      atomic.Int64 // bytes
+}
+
+func newMemory() *memory {
+	m := &memory{MemoryBudget: limits.NewMemoryBudget(limits.UsableMemory())}
+	m.members = group.NewChangingRoom(func() int64 { return m.Limit(limits.Members) / memberCopies })
+	m.Track(limits.Members, func() int64 { return m.members.Used() * memberCopies })
+	m.Track(limits.Partitions, func() int64 { return m.partitions.Load() * limits.PartitionMemory })
+	m.Track(limits.Users, m.users.Load)
+	return m
+}
+
+func (m *memory) countUsers(p *policy.Policy) { m.users.Store(access.MemoryOf(p)) }
+
+// afterFailure is how many of the cluster's partitions, or coordinator partitions, a broker has when
+// another one has failed.
+func (m *memory) afterFailure(all int64) int64 {
+	survivors := max(m.brokers.Load()-1, 1)
+	return (all + survivors - 1) / survivors
+}
+
+func (m *memory) coordinatorLimits() coordinator.MemoryLimits {
+	// The brokers' other consumers differ a little.
+	const usable = 0.9
+	l := coordinator.MemoryLimits{Growth: m.Limit(limits.Coordinator), Total: m.TakeoverLimit(limits.Coordinator)}
+	l.SlotGrowth = l.Growth
+	if m.brokers.Load() > 1 {
+		l.SlotGrowth = int64(usable * float64(l.Total/m.afterFailure(m.slots.Load())))
+	}
+	return l
+}
+
+// checkPartitions refuses a number of partitions for the whole cluster, whose brokers it takes to be
+// like this one.
+func (m *memory) checkPartitions(all int) error {
+	each, fit := m.afterFailure(int64(all)), m.Limit(limits.Partitions)/limits.PartitionMemory
+	if each <= fit {
+		return nil
+	}
+	return fmt.Errorf("short of memory: with %d partitions in all, a broker may have to lead %d, and its %d MiB hold %d: "+
+		"raise the memory limit, or add brokers", all, each, m.Total()>>20, fit)
+}
+
+// followAssignedMemory counts fenced brokers too, so that the limits stay the same during a restart.
+func (b *Broker) followAssignedMemory() {
+	partitions, _ := b.cluster.Assigned()
+	b.memory.partitions.Store(int64(partitions))
+	b.memory.slots.Store(int64(b.stores.Slots.Count()))
+	b.memory.brokers.Store(int64(len(b.cluster.Assignment().Brokers)))
+}
