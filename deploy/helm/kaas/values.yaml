@@ -107,7 +107,7 @@ broker:
   # for brokers on one node. 0 stops the cluster, and keeps its volumes, Services and addresses.
   # After `kubectl scale`, upgrades keep the scaled number until this value changes.
   replicaCount: 1
-  # Resources of a broker. There is no CPU limit, because a throttled broker misses heartbeats.
+  # Resources of a broker. The memory limit sets how many connections, partitions and groups it accepts.
   resources:
     requests:
       cpu: 250m

@@ -174,6 +174,20 @@ groups:
         annotations:
           summary: 'A broker does not accept new connections'
           runbook_url: docs/runbook.md#kaasconnectionswaiting
+      - alert: KaasShortOfMemory
+        expr: max by (job, namespace) (max_over_time(kaas_problems{kind="ShortOfMemory"}[2m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A broker is short of memory, and delays clients or refuses new groups. "kaas status" names the largest consumer'
+          runbook_url: docs/runbook.md#kaasshortofmemory
+      - alert: KaasShortOfCPU
+        expr: max by (job, namespace) (max_over_time(kaas_problems{kind="ShortOfCPU"}[2m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A broker is short of CPU, and requests wait for over a second. "kaas status" names the busiest API'
+          runbook_url: docs/runbook.md#kaasshortofcpu
       - alert: KaasProblem
         expr: max by (job, namespace, kind) (kaas_problems{kind=~"Other|APIServerUnavailable|BrokerUnreachable|RequestsSlow|StreamsGroupNotReady|CompactionFailing|ProducersRefused|FutureTimestamp|MoveFailing|CleanupPaused|RecordsExpiring|RecordsMissing|RetentionKept|ACLsNotEnforced|FileRemoved|ConnectionsRefused|ListenerPending|FieldsLost|MirrorEpochsLow|DeadLettersWaiting|OffsetsTopicBehind|SettingsDiffer|TeamsOvercommitted"}) > 0
         for: 10m

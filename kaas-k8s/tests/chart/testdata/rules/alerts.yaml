@@ -153,6 +153,19 @@ tests:
         eval_time: 30m
         exp_samples: []
 
+  # Shortages that last, also with gaps, and one that passes.
+  - interval: 1m
+    input_series:
+      - {series: 'kaas_problems{job="kaas", namespace="kafka", kind="ShortOfCPU"}', values: '1 0 1 0 1 0 1 0 1 0 1'}
+      - {series: 'kaas_problems{job="kaas", namespace="kafka", kind="ShortOfMemory"}', values: '1x10'}
+      - {series: 'kaas_problems{job="kaas", namespace="brief", kind="ShortOfCPU"}', values: '0x7 1 0 0'}
+    promql_expr_test:
+      - expr: count by (alertname, namespace) (ALERTS{alertstate="firing", alertname=~"KaasShortOf.*"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="KaasShortOfCPU", namespace="kafka"}', value: 1}
+          - {labels: '{alertname="KaasShortOfMemory", namespace="kafka"}', value: 1}
+
   # Nothing arrives at all.
   - interval: 1m
     input_series: [{series: 'up{job="kaas"}', values: '0x60'}]
