@@ -67,16 +67,16 @@ func (h *Handlers) mirrorsEntry(ctx context.Context, conn *protocol.Conn, name s
 		if h.hasClusterACL(conn, auth.Alter) {
 			operation = auth.Alter
 		}
-		if err = h.mayReadMirror(conn, operation, name); err == nil {
+		if err = h.mayReadMirror(conn, operation); err == nil {
 			value, err = h.Mirrors.Check(ctx, name, key == adminapi.KeyCheck)
 		}
 	case compares:
-		if err = h.mayReadMirror(conn, auth.Alter, name); err == nil {
+		if err = h.mayReadMirror(conn, auth.Alter); err == nil {
 			value, err = h.Mirrors.LocalRecords(ctx, name, topicID)
 		}
 	default:
 		key, value = adminapi.KeyStatus, []adminapi.MirrorStatus{}
-		err = h.mayReadMirror(conn, auth.Describe, name)
+		err = h.mayReadMirror(conn, auth.Describe)
 		if err == nil {
 			value, err = h.Mirrors.Describe(ctx, name)
 		}
@@ -93,7 +93,7 @@ func (h *Handlers) mirrorsEntry(ctx context.Context, conn *protocol.Conn, name s
 	}}, nil
 }
 
-func (h *Handlers) mayReadMirror(conn *protocol.Conn, operation auth.Operation, name string) error {
+func (h *Handlers) mayReadMirror(conn *protocol.Conn, operation auth.Operation) error {
 	if !h.mayCluster(conn, operation) {
 		return refuse(kerr.ClusterAuthorizationFailed, "describing mirrors needs an ACL for Describe on the cluster, "+
 			"a check for DescribeConfigs or Alter, and a resync for Alter")
