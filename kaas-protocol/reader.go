@@ -169,6 +169,11 @@ func (c *connection) awaitResources(ctx context.Context, x *exchange, size codec
 	x.turn.begin(ctx)
 	waited := time.Since(began)
 	x.turn.waited.Store(int64(waited))
+	if ctx.Err() != nil {
+		// The connection was closed meanwhile, perhaps because its user was removed.
+		x.turn.end()
+		return context.Cause(ctx)
+	}
 	// Under overload, work for clients that have given up would crowd out the rest. Kafka executes
 	// a change that it has read, and so do these APIs.
 	mayDrop := x.row.Grace == 0 && x.row.Key != keyProduce

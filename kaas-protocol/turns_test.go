@@ -126,6 +126,24 @@ func TestLateResumeTakesNoTurn(t *testing.T) {
 	})
 }
 
+func TestQueuedRequestOfAClosedConnectionDoesNotStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, started := newMemory(), make(chan int32, 10)
+		server := serve(t, protocol.Config{
+			Listeners: []protocol.Listener{m.listener()}, Limits: protocol.Limits{Turns: 1},
+			APIs: []protocol.API{computing(kmsg.Metadata, started, nil), computing(kmsg.Produce, started, nil)},
+		})
+		queued := m.dial(t)
+		synctest.Wait()
+		removed := server.Clients()[0]
+		m.dial(t).offer(frame(metadataRequest(), 1))
+		queued.offer(frame(produceRequest(-1, 10), 2))
+		removed.Disconnect()
+		time.Sleep(time.Second)
+		expectStarted(t, started, 1)
+	})
+}
+
 func TestUsageNamesTheBusiestAPI(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, started := newMemory(), make(chan int32, 200)
