@@ -108,7 +108,7 @@ type TopicConfig struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Enum={true,false,"true","false","True","False","TRUE","FALSE"}
 	RemoteLogDeleteOnDisable any `json:"remote.log.delete.on.disable,omitempty"`
-	// Copies records to the remote store (tiered storage). It needs kaas.remote.storage.url and format level 4, and excludes compaction.
+	// Copies records to the remote store (tiered storage). It needs kaas.remote.storage.url, and excludes compaction.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Enum={true,false,"true","false","True","False","TRUE","FALSE"}

@@ -491,8 +491,7 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                   remote.storage.enable:
                     description: Copies records to the remote store (tiered storage).
-                      It needs kaas.remote.storage.url and format level 4, and excludes
-                      compaction.
+                      It needs kaas.remote.storage.url, and excludes compaction.
                     enum:
                     - true
                     - false
