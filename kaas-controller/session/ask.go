@@ -4,7 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 
-	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/proto/kaas/controller/v1"
+	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
 )
 
 // Ask returns whether the broker at an address says that it is the controller. An error that wraps

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/proto/kaas/controller/v1"
+	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
 )
 
 // encodeAssignment writes all of an assignment.

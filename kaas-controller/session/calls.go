@@ -6,8 +6,8 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
-	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/proto/kaas/controller/v1"
 )
 
 // calls are the requests that a broker sends to the controller outside the session's stream.

@@ -10,8 +10,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
-	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/proto/kaas/controller/v1"
 )
 
 // heartbeatSource is an Office that remembers heartbeats. It is a separate interface so that other

@@ -20,9 +20,9 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
-	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/proto/kaas/controller/v1"
 	"github.com/kaas-rs/kaas/kaas-controller/session"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/google/uuid"
 
+	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
-	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/proto/kaas/controller/v1"
 )
 
 func encodeProbe(p office.Probe) *controllerv1.Probe {

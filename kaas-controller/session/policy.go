@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
-	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/proto/kaas/controller/v1"
 )
 
 // sentPolicy is the policy that the broker of one session has.

@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/proto/kaas/controller/v1"
+	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
 )
 
 // echo is the controller's copy of a broker's clock. Each request sets it, and each response

@@ -3,8 +3,8 @@ package session
 import (
 	"testing"
 
+	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
-	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/proto/kaas/controller/v1"
 )
 
 func TestOnlyTheFirstPolicyIsSentWhole(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 
 	"github.com/google/uuid"
 
+	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
-	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/proto/kaas/controller/v1"
 )
 
 // sentSizes are the sizes that a session has sent lately. The zero value is ready to use.

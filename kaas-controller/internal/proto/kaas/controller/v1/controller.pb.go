@@ -2897,7 +2897,7 @@ const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"\x0fDescribeCluster\x12*.kaas.controller.v1.DescribeClusterRequest\x1a+.kaas.controller.v1.DescribeClusterResponse\x12^\n" +
 	"\vListBrokers\x12&.kaas.controller.v1.ListBrokersRequest\x1a'.kaas.controller.v1.ListBrokersResponse\x12d\n" +
 	"\rGetAssignment\x12(.kaas.controller.v1.GetAssignmentRequest\x1a).kaas.controller.v1.GetAssignmentResponse\x12a\n" +
-	"\fGetPartition\x12'.kaas.controller.v1.GetPartitionRequest\x1a(.kaas.controller.v1.GetPartitionResponseBOZMgithub.com/kaas-rs/kaas/kaas-controller/proto/kaas/controller/v1;controllerv1b\x06proto3"
+	"\fGetPartition\x12'.kaas.controller.v1.GetPartitionRequest\x1a(.kaas.controller.v1.GetPartitionResponseBXZVgithub.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1;controllerv1b\x06proto3"
 
 var (
 	file_kaas_controller_v1_controller_proto_rawDescOnce sync.Once

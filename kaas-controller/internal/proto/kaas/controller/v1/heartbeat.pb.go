@@ -395,7 +395,7 @@ const file_kaas_controller_v1_heartbeat_proto_rawDesc = "" +
 	"\rheartbeat_age\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\fheartbeatAge\x12Q\n" +
 	"\x17directory_heartbeat_age\x18\a \x01(\v2\x19.google.protobuf.DurationR\x15directoryHeartbeatAge2x\n" +
 	"\x10HeartbeatService\x12d\n" +
-	"\rGetHeartbeats\x12(.kaas.controller.v1.GetHeartbeatsRequest\x1a).kaas.controller.v1.GetHeartbeatsResponseBOZMgithub.com/kaas-rs/kaas/kaas-controller/proto/kaas/controller/v1;controllerv1b\x06proto3"
+	"\rGetHeartbeats\x12(.kaas.controller.v1.GetHeartbeatsRequest\x1a).kaas.controller.v1.GetHeartbeatsResponseBXZVgithub.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1;controllerv1b\x06proto3"
 
 var (
 	file_kaas_controller_v1_heartbeat_proto_rawDescOnce sync.Once
