@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func authorizerSettings() []string {
@@ -36,7 +37,7 @@ func (f *fixture) expectRefusedWithoutACLs() {
 	f.t.Helper()
 	c, err := f.Config(1, "10.9.9.9")
 	must.Succeed(f.t, err)
-	volume := vfs.NewFault(f.Volume(testcluster.Data).Direct, func(op vfs.Op) error {
+	volume := faultfs.NewFault(f.Volume(testcluster.Data).Direct, func(op vfs.Op) error {
 		if op.Kind.Mutating() {
 			f.t.Errorf("the refused broker writes: %+v", op)
 		}

@@ -13,17 +13,18 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // nextTrial is longer than the time between two trials.
 const nextTrial = 4 * time.Minute
 
 // staleMounts gives each broker a mount of the data directory whose caches a test can switch on.
-func staleMounts(mounts *[3]*vfs.Stale) func(*fixture) {
+func staleMounts(mounts *[3]*faultfs.Stale) func(*fixture) {
 	return func(f *fixture) {
 		f.options.UnsafeMounts = true
 		f.adjust = func(p *testcluster.Process, o *broker.Options) {
-			mounts[p.Node-1] = vfs.NewStale(o.Memory, vfs.CheckStatx)
+			mounts[p.Node-1] = faultfs.NewStale(o.Memory, vfs.CheckStatx)
 			o.Memory = mounts[p.Node-1]
 		}
 	}
@@ -47,12 +48,12 @@ func (f *fixture) expectUnsafe(want string, nodes ...*node) {
 
 func TestTrashSwitchedOnStopsAllBrokers(t *testing.T) {
 	testtier.Change(t)
-	var mounts [3]*vfs.Stale
+	var mounts [3]*faultfs.Stale
 	playCluster(t, 3, staleMounts(&mounts), func(f *fixture) {
 		f.expectUnsafe("[]", f.nodes...)
 		led := f.nodes[0].parts.Partitions.Leading()
 		for _, m := range mounts {
-			m.Set(vfs.Trash)
+			m.Set(faultfs.Trash)
 		}
 		time.Sleep(nextTrial)
 		f.expectUnsafe("[cluster default]", f.nodes...)
@@ -85,13 +86,13 @@ func TestOneBadMountStopsOneBroker(t *testing.T) {
 	testtier.Change(t)
 	testtier.NightlyWithRace(t)
 	for _, ofController := range []bool{false, true} {
-		var mounts [3]*vfs.Stale
+		var mounts [3]*faultfs.Stale
 		playCluster(t, 3, staleMounts(&mounts), func(f *fixture) {
 			bad, good := f.roles()
 			if !ofController {
 				bad, good[0] = good[0], bad
 			}
-			mounts[bad.id()-1].Set(vfs.CachedAttributes)
+			mounts[bad.id()-1].Set(faultfs.CachedAttributes)
 			time.Sleep(3 * nextTrial)
 			f.expectUnsafe("[cluster default]", bad)
 			f.expectUnsafe("[]", good...)
@@ -106,10 +107,10 @@ func TestOneBadMountStopsOneBroker(t *testing.T) {
 }
 
 func TestTakeoverThatDoesNotFenceRefusesTheVolume(t *testing.T) {
-	var mounts [3]*vfs.Stale
+	var mounts [3]*faultfs.Stale
 	playCluster(t, 2, staleMounts(&mounts), func(f *fixture) {
 		controller, others := f.roles()
-		mounts[controller.id()-1].Set(vfs.Trash)
+		mounts[controller.id()-1].Set(faultfs.Trash)
 		others[0].process.Disconnect()
 		time.Sleep(10 * time.Second) // the next trial is minutes away
 		f.expectUnsafe("[cluster default]", controller)
@@ -121,17 +122,17 @@ func TestTakeoverThatDoesNotFenceRefusesTheVolume(t *testing.T) {
 
 func TestUnsafeVolumeLeavesTheOthersInService(t *testing.T) {
 	testtier.Change(t)
-	var mounts [3]*vfs.Stale
+	var mounts [3]*faultfs.Stale
 	staleBulk := func(f *fixture) {
 		withBulk(f)
 		f.options.UnsafeMounts = true
 		f.adjust = func(p *testcluster.Process, o *broker.Options) {
-			mounts[p.Node-1] = vfs.NewStale(f.Volume("bulk").Server.Client(p.Name).Process(p.Name), vfs.CheckStatx)
+			mounts[p.Node-1] = faultfs.NewStale(f.Volume("bulk").Server.Client(p.Name).Process(p.Name), vfs.CheckStatx)
 			o.OpenVolume = func(config.Volume) (vfs.FS, error) { return mounts[p.Node-1], nil }
 		}
 	}
 	playCluster(t, 3, staleBulk, func(f *fixture) {
-		mounts[2].Set(vfs.Trash)
+		mounts[2].Set(faultfs.Trash)
 		time.Sleep(nextTrial)
 		f.expectUnsafe("[bulk]", f.nodes[2])
 		f.expectLed(f.nodes...)
@@ -148,13 +149,13 @@ func TestUnsafeVolumeLeavesTheOthersInService(t *testing.T) {
 
 func TestAllowUnsafeOnlyReports(t *testing.T) {
 	testtier.Change(t)
-	var mounts [3]*vfs.Stale
+	var mounts [3]*faultfs.Stale
 	playCluster(t, 2, func(f *fixture) {
 		staleMounts(&mounts)(f)
 		f.overrides = []string{"kaas.storage.allow.unsafe=true"}
 	}, func(f *fixture) {
-		mounts[0].Set(vfs.Trash)
-		mounts[1].Set(vfs.Trash)
+		mounts[0].Set(faultfs.Trash)
+		mounts[1].Set(faultfs.Trash)
 		f.expectUnchanged(nextTrial, f.nodes...)
 		f.expectUnsafe("[cluster default]", f.nodes...)
 	})

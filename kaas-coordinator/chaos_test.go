@@ -20,7 +20,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 const (
@@ -40,7 +40,7 @@ type chaos struct {
 
 	mu        sync.Mutex
 	random    *rand.Rand
-	disk      *vfs.Crash
+	disk      *faultfs.Crash
 	processes []*process // the last one leads what it has taken, or will
 	gates     []*gate
 
@@ -88,7 +88,7 @@ func numberFrom(t *testing.T, name string, otherwise uint64) uint64 {
 }
 
 func runChaos(t *testing.T, seed uint64, several bool) {
-	c := &chaos{t: t, seed: seed, several: several, disk: vfs.NewCrash(64 << 20), random: rand.New(rand.NewPCG(seed, 7))}
+	c := &chaos{t: t, seed: seed, several: several, disk: faultfs.NewCrash(64 << 20), random: rand.New(rand.NewPCG(seed, 7))}
 	prepare(t, c.disk)
 	c.options, c.parts = transactional()
 	c.parts.setBefore(c.network)
@@ -189,7 +189,7 @@ func (c *chaos) begin(ids []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	frozen := &gate{}
-	p := begin(c.t, vfs.NewFault(c.disk, frozen.hook), c.options, ids...)
+	p := begin(c.t, faultfs.NewFault(c.disk, frozen.hook), c.options, ids...)
 	c.processes, c.gates = append(c.processes, p), append(c.gates, frozen)
 }
 
@@ -200,7 +200,7 @@ func (c *chaos) cutPower() {
 	for _, g := range c.gates {
 		g.cut() // first: nothing is acknowledged from here on
 	}
-	c.disk = c.disk.PowerCut(vfs.SurviveSeeded(c.random.Uint64()))
+	c.disk = c.disk.PowerCut(faultfs.SurviveSeeded(c.random.Uint64()))
 	dead := c.processes
 	c.mu.Unlock()
 	for _, p := range dead {

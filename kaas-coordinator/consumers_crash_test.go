@@ -13,7 +13,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // TestMigrationCrashAtEveryCall upgrades a group, moves a partition and downgrades it. Each crash
@@ -67,7 +67,7 @@ func TestConsumersUnderChaos(t *testing.T) {
 
 func runConsumerChaos(t *testing.T, seed uint64) {
 	const partitions = 6
-	c := &chaos{t: t, seed: seed, ids: []string{"g"}, disk: vfs.NewCrash(64 << 20), random: rand.New(rand.NewPCG(seed, 848))}
+	c := &chaos{t: t, seed: seed, ids: []string{"g"}, disk: faultfs.NewCrash(64 << 20), random: rand.New(rand.NewPCG(seed, 848))}
 	prepare(t, c.disk)
 	c.options, _ = withConsumers(partitionCounts{"t": partitions})
 	// No member expires, so none is a zombie whose partitions may be reassigned.

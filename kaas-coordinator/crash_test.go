@@ -9,7 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // promises are what a coordinator has acknowledged.
@@ -97,22 +97,22 @@ type aftermath func(t *testing.T, step int64, p *process)
 
 func crashAtEveryCall(t *testing.T, o coordinator.Options, ids []string, work func(*process) (holds aftermath, whole bool)) {
 	t.Helper()
-	prepared := vfs.NewCrash(64 << 20)
+	prepared := faultfs.NewCrash(64 << 20)
 	prepare(t, prepared)
 	cut := errors.New("power cut")
 	for step := int64(1); ; step++ {
 		ended := false
 		synctest.Test(t, func(t *testing.T) {
-			crash := prepared.PowerCut(vfs.SurviveAll)
+			crash := prepared.PowerCut(faultfs.SurviveAll)
 			fuse := newFuse(step, cut)
-			p := begin(t, vfs.NewFault(crash, fuse.hook), o, ids...)
+			p := begin(t, faultfs.NewFault(crash, fuse.hook), o, ids...)
 			synctest.Wait()
 			holds, whole := work(p)
-			choices := []vfs.Choice{vfs.SurviveNone, vfs.SurviveAll}
+			choices := []faultfs.Choice{faultfs.SurviveNone, faultfs.SurviveAll}
 			for i := range crash.Pending() {
-				choices = append(choices, vfs.SurviveOnly(i), vfs.SurviveSeeded(uint64(step)<<8+uint64(i)))
+				choices = append(choices, faultfs.SurviveOnly(i), faultfs.SurviveSeeded(uint64(step)<<8+uint64(i)))
 			}
-			var cuts []*vfs.Crash
+			var cuts []*faultfs.Crash
 			for _, survive := range choices {
 				cuts = append(cuts, crash.PowerCut(survive))
 			}

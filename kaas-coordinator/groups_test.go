@@ -12,7 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestRebalanceOfTwo(t *testing.T) {
@@ -91,12 +91,12 @@ func TestRebalanceOfTwo(t *testing.T) {
 
 func TestMembersSurviveAPowerCut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		crash := vfs.NewCrash(64 << 20)
+		crash := faultfs.NewCrash(64 << 20)
 		prepare(t, crash)
 		p := start(t, crash, coordinator.Options{}, "g")
 		ctx := context.Background()
 		member := p.lone("g", "i")
-		after := crash.PowerCut(vfs.SurviveNone)
+		after := crash.PowerCut(faultfs.SurviveNone)
 		p.stop()
 		p = start(t, after, coordinator.Options{}, "g")
 		must.Succeed(t, p.Heartbeat(ctx, "g", member))
@@ -110,7 +110,7 @@ func TestMembersSurviveAPowerCut(t *testing.T) {
 			t.Errorf("joined as %+v", joined)
 		}
 		wants(t, p.Heartbeat(ctx, "g", member), group.ErrFencedInstance)
-		after = after.PowerCut(vfs.SurviveNone)
+		after = after.PowerCut(faultfs.SurviveNone)
 		p.stop()
 		p = start(t, after, coordinator.Options{}, "g")
 		wants(t, p.Heartbeat(ctx, "g", member), group.ErrFencedInstance)

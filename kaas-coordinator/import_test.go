@@ -12,7 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func imported(position int64) coordinator.HeldOffset { return coordinator.HeldOffset{Offset: position} }
@@ -36,7 +36,7 @@ func (p *process) imports(epoch int32, counter int64, o coordinator.CommitOffset
 
 func TestImportReplacesOnlyEarlierImports(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		crash := vfs.NewCrash(64 << 20)
+		crash := faultfs.NewCrash(64 << 20)
 		prepare(t, crash)
 		p := start(t, crash, coordinator.Options{}, "g")
 		p.imports(0, 0, commitOf("t", 0, 10), imported(-1))
@@ -45,7 +45,7 @@ func TestImportReplacesOnlyEarlierImports(t *testing.T) {
 		must.Succeed(t, p.commit("g", commitOf("t", 1, 3)))
 		p.imports(2, 5, commitOf("t", 0, 10), imported(10))
 
-		after := crash.PowerCut(vfs.SurviveNone)
+		after := crash.PowerCut(faultfs.SurviveNone)
 		p.stop()
 		p = start(t, after, coordinator.Options{}, "g")
 		p.imports(2, 5, commitOf("t", 0, 11), imported(10))

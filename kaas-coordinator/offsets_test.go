@@ -20,11 +20,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestCommittedOffsetsSurviveAPowerCut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		crash := vfs.NewCrash(64 << 20)
+		crash := faultfs.NewCrash(64 << 20)
 		prepare(t, crash)
 		ids := []string{"plain", "", "a/b\\c.d", strings.Repeat("x", 1000), "😀", "not\xffutf8"}
 		p := start(t, crash, coordinator.Options{}, ids...)
@@ -36,7 +37,7 @@ func TestCommittedOffsetsSurviveAPowerCut(t *testing.T) {
 			must.Succeed(t, p.commit(id, commitOf("t", 4, -9)))
 		}
 		// Everything that was acknowledged is durable: nothing else survives.
-		after := crash.PowerCut(vfs.SurviveNone)
+		after := crash.PowerCut(faultfs.SurviveNone)
 		p.stop()
 		p = start(t, after, coordinator.Options{}, ids...)
 		for _, id := range ids {
@@ -342,7 +343,7 @@ func TestCommitsShareASync(t *testing.T) {
 		var held atomic.Bool
 		var syncs atomic.Int64
 		release := make(chan struct{})
-		fault := vfs.NewFault(vfs.NewMem(64<<20), func(op vfs.Op) error {
+		fault := faultfs.NewFault(vfs.NewMem(64<<20), func(op vfs.Op) error {
 			if op.Kind == vfs.OpSync && !op.After {
 				syncs.Add(1)
 				if held.Load() {

@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 const historyIDs = 6
@@ -59,10 +60,10 @@ func oneSlot() coordinator.Options {
 func TestHistoryReplaysAfterACrashInTrimming(t *testing.T) {
 	for step, crashed := int64(1), true; crashed; step++ {
 		synctest.Test(t, func(t *testing.T) {
-			crash, cut := vfs.NewCrash(64<<20), newFuse(step, errors.New("power cut"))
+			crash, cut := faultfs.NewCrash(64<<20), newFuse(step, errors.New("power cut"))
 			prepare(t, crash)
 			var trimming atomic.Bool
-			p := start(t, vfs.NewFault(crash, func(op vfs.Op) error {
+			p := start(t, faultfs.NewFault(crash, func(op vfs.Op) error {
 				if trimming.Load() {
 					return cut.hook(op)
 				}
@@ -75,7 +76,7 @@ func TestHistoryReplaysAfterACrashInTrimming(t *testing.T) {
 			if crashed = cut.blown(); !crashed {
 				must.Succeed(t, err)
 			}
-			if got := start(t, crash.PowerCut(vfs.SurviveSeeded(uint64(step))), oneSlot(), "a").dumpHistory(); got != want {
+			if got := start(t, crash.PowerCut(faultfs.SurviveSeeded(uint64(step))), oneSlot(), "a").dumpHistory(); got != want {
 				t.Fatalf("after a crash at call %d:\n%s\nwant\n%s", step, got, want)
 			}
 		})

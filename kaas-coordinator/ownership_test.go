@@ -19,6 +19,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // answers asks everything and returns the errors by name.
@@ -50,7 +51,7 @@ func TestNotTheCoordinator(t *testing.T) {
 func TestWhileLoading(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reads := holding(vfs.OpReadAt)
-		fault := vfs.NewFault(prepared(t), reads.hook)
+		fault := faultfs.NewFault(prepared(t), reads.hook)
 		p := start(t, fault, coordinator.Options{}, "g")
 		must.Succeed(t, p.commit("g", commitOf("t", 0, 1)))
 		p.stop()
@@ -116,7 +117,7 @@ func TestFailedReplayIsNoProblemAfterTheSlotHasMoved(t *testing.T) {
 		must.Succeed(t, p.commit("g", commitOf("t", 0, 1)))
 		p.stop()
 		var failing atomic.Bool
-		fault := vfs.NewFault(filesystem, func(op vfs.Op) error {
+		fault := faultfs.NewFault(filesystem, func(op vfs.Op) error {
 			if failing.Load() && op.Kind == vfs.OpReadAt {
 				return syscall.EIO
 			}
@@ -244,8 +245,8 @@ func TestFailedSync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var fail atomic.Bool
 		failure := errors.New("no more")
-		crash := vfs.NewCrash(64 << 20)
-		fault := vfs.NewFault(crash, func(op vfs.Op) error {
+		crash := faultfs.NewCrash(64 << 20)
+		fault := faultfs.NewFault(crash, func(op vfs.Op) error {
 			if fail.Load() && op.Kind == vfs.OpSync {
 				return failure
 			}

@@ -7,7 +7,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func (p *process) seed(id string, shares bool, offsets ...coordinator.CommitOffset) error {
@@ -16,7 +16,7 @@ func (p *process) seed(id string, shares bool, offsets ...coordinator.CommitOffs
 
 func TestSeedIsDurableBesideMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		crash := vfs.NewCrash(64 << 20)
+		crash := faultfs.NewCrash(64 << 20)
 		prepare(t, crash)
 		p := start(t, crash, coordinator.Options{}, "g")
 		p.lone("g", "")
@@ -24,7 +24,7 @@ func TestSeedIsDurableBesideMembers(t *testing.T) {
 		o.LeaderEpoch, o.Metadata = 3, "note"
 		must.Succeed(t, p.seed("g", false, o))
 		wants(t, p.seed("h", false, o), coordinator.ErrNotCoordinator)
-		p = start(t, crash.PowerCut(vfs.SurviveNone), coordinator.Options{}, "g")
+		p = start(t, crash.PowerCut(faultfs.SurviveNone), coordinator.Options{}, "g")
 		if got := p.fetch("g", o.Partition); got.Offset != 10 || got.LeaderEpoch != 3 || got.Metadata != "note" {
 			t.Errorf("fetched %+v", got)
 		}

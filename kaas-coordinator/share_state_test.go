@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestShareLoadCreatesStateOnceAndOnlyForSubscribers(t *testing.T) {
@@ -96,7 +97,7 @@ func TestShareCallsWaitUntilTheyAreDurable(t *testing.T) {
 		o, _ := withShares()
 		syncs := holding(vfs.OpSync)
 		defer syncs.open()
-		p := start(t, vfs.NewFault(prepared(t), syncs.hook), o, "g")
+		p := start(t, faultfs.NewFault(prepared(t), syncs.hook), o, "g")
 		p.joinShare("a")
 		loaded := p.loadJobs(1, 0)
 		write := func() error { return p.writeJobs(loaded, 1, 20) }

@@ -18,6 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestWhoStages(t *testing.T) {
@@ -111,14 +112,14 @@ func TestStagedOffsetsSurviveAPowerCut(t *testing.T) {
 	for name, commit := range map[string]bool{"commit": true, "abort": false} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				crash := vfs.NewCrash(64 << 20)
+				crash := faultfs.NewCrash(64 << 20)
 				prepare(t, crash)
 				options, parts := transactional()
 				p := start(t, crash, options, "tx", "g", "h")
 				ctx := context.Background()
 				restart := func() {
 					t.Helper()
-					after := crash.PowerCut(vfs.SurviveNone)
+					after := crash.PowerCut(faultfs.SurviveNone)
 					p.stop()
 					crash = after
 					p = start(t, crash, options, "tx", "g", "h")
@@ -214,7 +215,7 @@ func TestMarkerOfManyOffsets(t *testing.T) {
 	const size, count = 100 << 10, 40
 	for _, commit := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
-			crash := vfs.NewCrash(256 << 20)
+			crash := faultfs.NewCrash(256 << 20)
 			prepare(t, crash)
 			options, _ := transactional()
 			options.Offsets.MaxMetadata = size
@@ -248,7 +249,7 @@ func TestMarkerOfManyOffsets(t *testing.T) {
 						t.Errorf("restarted %d: partition %d is at %d, %v", restarted, n, fetched[0].Offset, fetched[0].Err)
 					}
 				}
-				after := crash.PowerCut(vfs.SurviveNone)
+				after := crash.PowerCut(faultfs.SurviveNone)
 				p.stop()
 				crash = after
 				p = start(t, crash, options, "tx", "g", "h")
@@ -298,7 +299,7 @@ func TestMarkerOvertakesVerification(t *testing.T) {
 		// The transaction's slot does not answer checks of its claim while it is held.
 		claims := "__coordinator/" + slot.DirName(slot.Of("tx", slot.DefaultCount))
 		checks := &gate{of: func(op vfs.Op) bool { return op.Kind == vfs.OpCheck && op.Path == claims }}
-		fault := vfs.NewFault(prepared(t), checks.hook)
+		fault := faultfs.NewFault(prepared(t), checks.hook)
 		options, _ := transactional()
 		p := start(t, fault, options, "tx", "g")
 		if slot.Of("tx", slot.DefaultCount) == slot.Of("g", slot.DefaultCount) {
@@ -349,7 +350,7 @@ func TestStagingWithoutVerification(t *testing.T) {
 func TestRepeatedMarkerWaitsForTheFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		syncs := holding(vfs.OpSync)
-		fault := vfs.NewFault(prepared(t), syncs.hook)
+		fault := faultfs.NewFault(prepared(t), syncs.hook)
 		options, _ := transactional()
 		p := start(t, fault, options, "g")
 		syncs.shut()

@@ -12,7 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestCommitTimeout(t *testing.T) {
@@ -33,7 +33,7 @@ func TestCommitTimeout(t *testing.T) {
 				defer volume.open()
 				o, _ := withShares()
 				o.Offsets.CommitTimeout, o.Transactions.SkipVerification = 5*time.Second, true
-				p := start(t, vfs.NewFault(prepared(t), volume.hook), o, "g")
+				p := start(t, faultfs.NewFault(prepared(t), volume.hook), o, "g")
 				volume.shut()
 				began := time.Now()
 				wants(t, request(p), group.ErrNotAvailable)
@@ -94,7 +94,7 @@ func TestOutageCountsAgainstClassicSessions(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var volume gate
 				defer volume.open()
-				owner, source := begin(t, vfs.NewFault(prepared(t), volume.hook), coordinator.Options{}), make(handedSlots)
+				owner, source := begin(t, faultfs.NewFault(prepared(t), volume.hook), coordinator.Options{}), make(handedSlots)
 				take := func() *storage.Partition {
 					taken, err := owner.take(t.Context(), slot.Of("g", slot.DefaultCount))
 					must.Succeed(t, err)

@@ -14,7 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // attempts are what became of the transactions of one producer: C or A where that was acknowledged,
@@ -158,18 +158,18 @@ func (done attempts) hold(t *testing.T, step int64, p *process, parts *participa
 func TestTransactionsCrashAtEveryCall(t *testing.T) {
 	testtier.Change(t)
 	testtier.NightlyWithRace(t)
-	for name, survive := range map[string]func(crash *vfs.Crash, step int64) vfs.Choice{
-		"nothing survives":    func(*vfs.Crash, int64) vfs.Choice { return vfs.SurviveNone },
-		"everything survives": func(*vfs.Crash, int64) vfs.Choice { return vfs.SurviveAll },
-		"one change survives": func(crash *vfs.Crash, step int64) vfs.Choice {
-			return vfs.SurviveOnly(int(step) % max(len(crash.Pending()), 1))
+	for name, survive := range map[string]func(crash *faultfs.Crash, step int64) faultfs.Choice{
+		"nothing survives":    func(*faultfs.Crash, int64) faultfs.Choice { return faultfs.SurviveNone },
+		"everything survives": func(*faultfs.Crash, int64) faultfs.Choice { return faultfs.SurviveAll },
+		"one change survives": func(crash *faultfs.Crash, step int64) faultfs.Choice {
+			return faultfs.SurviveOnly(int(step) % max(len(crash.Pending()), 1))
 		},
-		"some survive":        func(_ *vfs.Crash, step int64) vfs.Choice { return vfs.SurviveSeeded(uint64(step)) },
-		"some others survive": func(_ *vfs.Crash, step int64) vfs.Choice { return vfs.SurviveSeeded(uint64(step) << 32) },
+		"some survive":        func(_ *faultfs.Crash, step int64) faultfs.Choice { return faultfs.SurviveSeeded(uint64(step)) },
+		"some others survive": func(_ *faultfs.Crash, step int64) faultfs.Choice { return faultfs.SurviveSeeded(uint64(step) << 32) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			prepared := vfs.NewCrash(64 << 20)
+			prepared := faultfs.NewCrash(64 << 20)
 			prepare(t, prepared)
 			stride := int64(10)
 			switch {
@@ -190,14 +190,14 @@ func TestTransactionsCrashAtEveryCall(t *testing.T) {
 }
 
 // crashTransactions ends the power at one call, and reports that there are fewer.
-func crashTransactions(t *testing.T, prepared *vfs.Crash, step int64, protocols string, survive func(crash *vfs.Crash, step int64) vfs.Choice) (ended bool) {
+func crashTransactions(t *testing.T, prepared *faultfs.Crash, step int64, protocols string, survive func(crash *faultfs.Crash, step int64) faultfs.Choice) (ended bool) {
 	ids := []string{"tx", "g"}
 	synctest.Test(t, func(t *testing.T) {
-		crash := prepared.PowerCut(vfs.SurviveAll)
+		crash := prepared.PowerCut(faultfs.SurviveAll)
 		fuse := newFuse(step, errors.New("power cut"))
 		options, parts := transactional()
 		options.Offsets.MaxMetadata, options.Features = len(bulk), withTransactionsV2
-		p := begin(t, vfs.NewFault(crash, fuse.hook), options, ids...)
+		p := begin(t, faultfs.NewFault(crash, fuse.hook), options, ids...)
 		synctest.Wait()
 		done := transact(p, parts, protocols)
 		after := crash.PowerCut(survive(crash, step))

@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestTransactions(t *testing.T) {
@@ -239,7 +240,7 @@ func TestListTransactions(t *testing.T) {
 func TestListWhileLoading(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reads := holding(vfs.OpReadAt)
-		fault := vfs.NewFault(prepared(t), reads.hook)
+		fault := faultfs.NewFault(prepared(t), reads.hook)
 		options, _ := transactional()
 		p := start(t, fault, options, "tx")
 		producer := p.register("tx")
@@ -292,7 +293,7 @@ func TestWithoutProducerIDsOrDelivery(t *testing.T) {
 // Whatever an id looks like, it is kept.
 func TestTransactionalIDs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		crash := vfs.NewCrash(64 << 20)
+		crash := faultfs.NewCrash(64 << 20)
 		prepare(t, crash)
 		options, parts := transactional()
 		ids := []string{"a/b\\c.d", "..", "\"\x00\n", strings.Repeat("x", 1000), "😀", "not\xffutf8", " "}
@@ -304,7 +305,7 @@ func TestTransactionalIDs(t *testing.T) {
 			p.begin(id, id, producers[id], partitionOf("t", int32(n)))
 			must.Succeed(t, p.stageAs(id, id, producers[id], commitOf("in", 0, int64(n))))
 		}
-		after := crash.PowerCut(vfs.SurviveNone)
+		after := crash.PowerCut(faultfs.SurviveNone)
 		p.stop()
 		p = start(t, after, options, ids...)
 		for n, id := range ids {

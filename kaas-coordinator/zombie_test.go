@@ -12,7 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // A coordinator that was replaced gives no definite answer, and above all fences no client.
@@ -72,7 +72,7 @@ func TestFrozenDecision(t *testing.T) {
 		at0 := partitionOf("t", 0)
 		ctx := context.Background()
 		frozen := &gate{}
-		first := start(t, vfs.NewFault(filesystem, frozen.hook), options, "tx", "g")
+		first := start(t, faultfs.NewFault(filesystem, frozen.hook), options, "tx", "g")
 		producer := first.register("tx")
 		first.begin("tx", "g", producer, at0)
 		must.Succeed(t, first.stageAs("tx", "g", producer, commitOf("in", 0, 5)))

@@ -5,6 +5,7 @@ import (
 	"syscall"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // fileHooks stands between the broker and its files.
@@ -13,7 +14,7 @@ type fileHooks struct {
 	hook  vfs.Hook
 }
 
-func (f *fileHooks) wrap(fs vfs.FS) vfs.FS { return vfs.NewFault(fs, f.call) }
+func (f *fileHooks) wrap(fs vfs.FS) vfs.FS { return faultfs.NewFault(fs, f.call) }
 
 func (f *fileHooks) set(hook vfs.Hook) {
 	f.mutex.Lock()

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 var errKilled = errors.New("the broker was killed")
@@ -45,7 +46,7 @@ func (p *process) err() error {
 
 // files puts the process before a file system.
 func (p *process) files(fs vfs.FS) vfs.FS {
-	return vfs.NewFault(fs, func(vfs.Op) error { return p.err() })
+	return faultfs.NewFault(fs, func(vfs.Op) error { return p.err() })
 }
 
 // track registers a socket, or closes it if the process is dead.

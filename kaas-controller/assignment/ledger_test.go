@@ -18,6 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/internal/must"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func root(t testing.TB, files vfs.FS) vfs.Dir {
@@ -87,7 +88,7 @@ func TestReadWhileTheNextControllerBegins(t *testing.T) {
 		_, err := open(t, files, assignment.Options{Epoch: 1}).Change(t.Context(), add(topic("a", 1)))
 		must.Succeed(t, err)
 		replaced := false
-		reader := vfs.NewFault(files, func(op vfs.Op) error {
+		reader := faultfs.NewFault(files, func(op vfs.Op) error {
 			if replaced || op.Kind == vfs.OpOpenDir || op.Kind == vfs.OpList {
 				return nil
 			}
@@ -129,7 +130,7 @@ func TestLeftoversOfEarlierControllersAreRemoved(t *testing.T) {
 func TestNextControllerWaitsForNoRemoval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // so that waiting forever fails at once
 		gate := make(chan struct{})
-		files := vfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
+		files := faultfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
 			if op.Kind == vfs.OpRemove && !op.After {
 				<-gate
 			}
@@ -148,7 +149,7 @@ func TestWaitingChangesShareAWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		renames := 0
 		gate := make(chan struct{})
-		files := vfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
+		files := faultfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
 			if op.Kind == vfs.OpRename && !op.After {
 				if renames++; renames == 2 {
 					<-gate
@@ -185,7 +186,7 @@ func TestHungWriteIsAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var hangs bool
 		gate := make(chan struct{})
-		files := vfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
+		files := faultfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
 			if op.Kind == vfs.OpSync && hangs {
 				<-gate
 			}
@@ -215,7 +216,7 @@ func TestFailureEndsTheEpoch(t *testing.T) {
 	}{{name: "write", write: broken}, {name: "check", hold: broken}} {
 		t.Run(test.name, func(t *testing.T) {
 			var failing bool
-			files := vfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
+			files := faultfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
 				if op.Kind == vfs.OpSyncDir && failing && op.After {
 					return test.write
 				}
@@ -252,7 +253,7 @@ func TestAnnouncedChangesAreWrittenLater(t *testing.T) {
 		var hangs bool
 		gate := make(chan struct{})
 		mem := vfs.NewMem(1 << 20)
-		files := vfs.NewFault(mem, func(op vfs.Op) error {
+		files := faultfs.NewFault(mem, func(op vfs.Op) error {
 			if op.Kind == vfs.OpRename && hangs && !op.After {
 				<-gate
 			}
@@ -370,7 +371,7 @@ func TestFullOrFailingVolume(t *testing.T) {
 	for _, refusal := range []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EIO, syscall.EROFS} {
 		synctest.Test(t, func(t *testing.T) {
 			var full atomic.Bool
-			files := vfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
+			files := faultfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
 				if op.Kind == vfs.OpSync && full.Load() {
 					return refusal
 				}

@@ -19,6 +19,7 @@ import (
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 
 	"github.com/kaas-rs/kaas/kaas-controller/election"
@@ -297,7 +298,7 @@ func (c *cluster) start(node int32) *process {
 	c.all = append(c.all, p)
 	name := fmt.Sprintf("process %d of broker %d", len(c.all), node)
 	c.mu.Unlock()
-	fsys := vfs.NewFault(c.server.Client(name).Process(name), p.hook)
+	fsys := faultfs.NewFault(c.server.Client(name).Process(name), p.hook)
 	go func() {
 		defer close(p.done)
 		p.err = p.run(ctx, fsys)

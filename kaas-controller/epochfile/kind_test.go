@@ -8,6 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/epochfile"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // Callers start a new cluster, without topics and ACLs, after fs.ErrNotExist.
@@ -16,7 +17,7 @@ func TestDeadMountIsNotAnEmptyDirectory(t *testing.T) {
 	for _, errno := range []error{syscall.ENOENT, syscall.ESTALE, syscall.ENOTCONN, syscall.EIO} {
 		for _, failing := range []vfs.OpKind{vfs.OpList, vfs.OpOpen} {
 			dead := false
-			dir, err := vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+			dir, err := faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 				if dead && op.Kind == failing {
 					return errno
 				}

@@ -16,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 type edit = func(*policy.Policy) error
@@ -86,7 +87,7 @@ func TestBatchedEditFailsAlone(t *testing.T) {
 func TestFullVolumePublishesNoGrantWithARevocation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		full := false
-		l := open(t, vfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
+		l := open(t, faultfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
 			if op.Kind == vfs.OpWriteAt && full {
 				return syscall.ENOSPC
 			}

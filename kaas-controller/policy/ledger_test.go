@@ -21,6 +21,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func root(t testing.TB, files vfs.FS) vfs.Dir {
@@ -122,10 +123,10 @@ func TestReplacedControllerChangesNothing(t *testing.T) {
 
 // A power cut at any moment leaves what was acknowledged, and perhaps the change under way.
 func TestPowerCuts(t *testing.T) {
-	disk := vfs.NewCrash(0)
+	disk := faultfs.NewCrash(0)
 	var announced, asked string
 	cuts := 0
-	look := func(choose vfs.Choice) {
+	look := func(choose faultfs.Choice) {
 		cuts++
 		dir, err := disk.PowerCut(choose).OpenDir(".")
 		must.Succeed(t, err)
@@ -140,12 +141,12 @@ func TestPowerCuts(t *testing.T) {
 			t.Errorf("%q was told and %q asked for, %q is left", announced, asked, got)
 		}
 	}
-	files := vfs.NewFault(disk, func(op vfs.Op) error {
+	files := faultfs.NewFault(disk, func(op vfs.Op) error {
 		if op.Kind.Mutating() && op.Kind != vfs.OpRemove { // older files go beside the changes
-			look(vfs.SurviveNone)
-			look(vfs.SurviveAll)
+			look(faultfs.SurviveNone)
+			look(faultfs.SurviveAll)
 			for seed := range uint64(8) {
-				look(vfs.SurviveSeeded(seed))
+				look(faultfs.SurviveSeeded(seed))
 			}
 		}
 		return nil
@@ -167,7 +168,7 @@ func TestPowerCuts(t *testing.T) {
 // A full volume refuses changes, but the ledger stays usable.
 func TestFullVolume(t *testing.T) {
 	full := false
-	files := vfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
+	files := faultfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
 		if op.Kind == vfs.OpWriteAt && full {
 			return syscall.ENOSPC
 		}
@@ -194,7 +195,7 @@ func TestFullVolume(t *testing.T) {
 // After a write that failed once the file was touched, its content is unknown.
 func TestFailureEndsTheEpoch(t *testing.T) {
 	broken, failing := errors.New("broken"), false
-	files := vfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
+	files := faultfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
 		if op.Kind == vfs.OpSyncDir && failing && op.After {
 			return broken
 		}
@@ -221,7 +222,7 @@ func TestHungWriteIsAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var hangs bool
 		gate := make(chan struct{})
-		files := vfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
+		files := faultfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
 			if op.Kind == vfs.OpSync && hangs {
 				<-gate
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/internal/must"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // exhaustible is a ledger with a user, an ACL that allows and one that denies.
@@ -24,7 +25,7 @@ type exhaustible struct {
 
 func newExhaustible(t *testing.T) *exhaustible {
 	e := &exhaustible{}
-	e.files = vfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
+	e.files = faultfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
 		if op.Kind == vfs.OpCreate {
 			return e.write
 		}

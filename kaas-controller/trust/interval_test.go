@@ -8,12 +8,13 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/trust"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestKeysAreReadLessOftenAfterTheStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var listings atomic.Int32
-		root, err := vfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
+		root, err := faultfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
 			if op.Kind == vfs.OpList && !op.After {
 				listings.Add(1)
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage/jsonsum"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // With another number of slots, every group would look for its offsets in the wrong one.
@@ -23,7 +24,7 @@ func TestMountThatFailsBrieflyKeepsItsSlotCount(t *testing.T) {
 		if _, err := slot.EnsureSlots(healthy, 4, 0); err != nil {
 			t.Fatal(err)
 		}
-		flaky, err := vfs.NewFault(disk, vfs.FailNth(1+failing, nil, syscall.ENOENT)).OpenDir(".")
+		flaky, err := faultfs.NewFault(disk, faultfs.FailNth(1+failing, nil, syscall.ENOENT)).OpenDir(".")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestOf(t *testing.T) {
@@ -144,7 +145,7 @@ func TestBarrierWaitsForWhatWasAppended(t *testing.T) {
 	release := make(chan struct{})
 	held := make(chan struct{}, 100)
 	var hold atomic.Bool
-	fault := vfs.NewFault(vfs.NewMem(64<<20), func(op vfs.Op) error {
+	fault := faultfs.NewFault(vfs.NewMem(64<<20), func(op vfs.Op) error {
 		if hold.Load() && op.Kind == vfs.OpSync && !op.After {
 			held <- struct{}{}
 			<-release
@@ -283,9 +284,9 @@ func TestEnsureSlots(t *testing.T) {
 func TestEnsureSlotsAfterACrash(t *testing.T) {
 	failure := errors.New("power cut")
 	for at := 1; ; at++ {
-		crash := vfs.NewCrash(64 << 20)
+		crash := faultfs.NewCrash(64 << 20)
 		calls, armed := 0, false
-		filesystem := vfs.NewFault(crash, func(op vfs.Op) error {
+		filesystem := faultfs.NewFault(crash, func(op vfs.Op) error {
 			if armed && !op.After {
 				if calls++; calls >= at {
 					return failure
@@ -298,9 +299,9 @@ func TestEnsureSlotsAfterACrash(t *testing.T) {
 		must.Succeed(t, err)
 		armed = true
 		_, err = slot.EnsureSlots(dir, slot.DefaultCount, 0)
-		survivors := []vfs.Choice{vfs.SurviveNone, vfs.SurviveAll}
+		survivors := []faultfs.Choice{faultfs.SurviveNone, faultfs.SurviveAll}
 		for i := range crash.Pending() {
-			survivors = append(survivors, vfs.SurviveOnly(i), vfs.SurviveSeeded(uint64(i)))
+			survivors = append(survivors, faultfs.SurviveOnly(i), faultfs.SurviveSeeded(uint64(i)))
 		}
 		for which, survive := range survivors {
 			v := newVolume(t, crash.PowerCut(survive))

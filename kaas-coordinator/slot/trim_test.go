@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // fill leaves 30 live keys, each written many times, and some that are gone.
@@ -109,10 +110,10 @@ func TestTrimRacesWithAppends(t *testing.T) {
 func TestCrashWhileTrimming(t *testing.T) {
 	failure := errors.New("power cut")
 	for step := int64(1); ; step++ {
-		crash := vfs.NewCrash(64 << 20)
+		crash := faultfs.NewCrash(64 << 20)
 		var steps atomic.Int64
 		var counting, failed atomic.Bool
-		v := newVolume(t, vfs.NewFault(crash, func(op vfs.Op) error {
+		v := newVolume(t, faultfs.NewFault(crash, func(op vfs.Op) error {
 			if counting.Load() && !op.After && steps.Add(1) >= step {
 				failed.Store(true)
 				return failure
@@ -131,7 +132,7 @@ func TestCrashWhileTrimming(t *testing.T) {
 			must.Succeed(t, err)
 		}
 		for seed := range uint64(3) {
-			after := &volume{t: t, fs: crash.PowerCut(vfs.SurviveSeeded(seed)), engine: v.engine}
+			after := &volume{t: t, fs: crash.PowerCut(faultfs.SurviveSeeded(seed)), engine: v.engine}
 			s, p, found := after.open(slot.Options{})
 			equal(t, found, want)
 			put(t, s, numbered(1), valueOf(7))

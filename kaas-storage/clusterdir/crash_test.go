@@ -8,6 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 var errCrash = errors.New("the process is dead")
@@ -16,7 +17,7 @@ var errCrash = errors.New("the process is dead")
 // anything after it.
 func dieAt(fs vfs.FS, n int) vfs.FS {
 	changes := 0
-	return vfs.NewFault(fs, func(op vfs.Op) error {
+	return faultfs.NewFault(fs, func(op vfs.Op) error {
 		if op.After {
 			return nil
 		}
@@ -56,7 +57,7 @@ func TestFirstOpenIsFinishedAfterACrashAtAnyStep(t *testing.T) {
 func TestWhatWasPromisedSurvivesAPowerCut(t *testing.T) {
 	base := rand.Uint64()
 	t.Logf("seed %d", base)
-	crash := vfs.NewCrash(0)
+	crash := faultfs.NewCrash(0)
 	d := open(t, crash, clusterdir.Options{Path: "__cluster"})
 	for round := range 12 {
 		last, _, err := d.NextProducerBlock(t.Context())
@@ -67,9 +68,9 @@ func TestWhatWasPromisedSurvivesAPowerCut(t *testing.T) {
 			t.Fatal(err)
 		}
 		for seed := range uint64(10) {
-			choice := vfs.SurviveSeeded(base + seed)
+			choice := faultfs.SurviveSeeded(base + seed)
 			if seed == 0 {
-				choice = vfs.SurviveNone
+				choice = faultfs.SurviveNone
 			}
 			after := open(t, crash.PowerCut(choice), clusterdir.Options{Path: "__cluster"})
 			if after.ClusterID() != d.ClusterID() {
@@ -89,7 +90,7 @@ func TestFencedOwnerStaysFencedAfterAPowerCut(t *testing.T) {
 	base := rand.Uint64()
 	t.Logf("seed %d", base)
 	for seed := range uint64(20) {
-		crash := vfs.NewCrash(0)
+		crash := faultfs.NewCrash(0)
 		first, second := open(t, crash, clusterdir.Options{}), open(t, crash, clusterdir.Options{})
 		before, err := first.Claim(t.Context())
 		if err != nil {
@@ -99,7 +100,7 @@ func TestFencedOwnerStaysFencedAfterAPowerCut(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		cut := crash.PowerCut(vfs.SurviveSeeded(base + seed))
+		cut := crash.PowerCut(faultfs.SurviveSeeded(base + seed))
 		if claims := claimNames(t, cut); len(claims) != 1 {
 			t.Fatalf("seed %d: claims %v after %d and %d", base+seed, claims, before, after)
 		}
@@ -125,7 +126,7 @@ func TestStoppedProcessGetsNoBlockThatWasTrimmed(t *testing.T) {
 		}
 	}
 	stopped := false
-	slow := open(t, vfs.NewFault(memory, func(op vfs.Op) error {
+	slow := open(t, faultfs.NewFault(memory, func(op vfs.Op) error {
 		if op.Kind == vfs.OpMkdir && !op.After && op.Path == "producer_ids" && !stopped {
 			stopped = true
 			takeOthers()
@@ -145,7 +146,7 @@ func TestBlockIsNotGivenWhenItCannotBeMadeDurable(t *testing.T) {
 	memory := vfs.NewMem(0)
 	broken := errors.New("input/output error")
 	fail := false
-	d := open(t, vfs.NewFault(memory, func(op vfs.Op) error {
+	d := open(t, faultfs.NewFault(memory, func(op vfs.Op) error {
 		if fail && op.Kind == vfs.OpSyncDir && op.Path == "producer_ids" && !op.After {
 			return broken
 		}
@@ -164,7 +165,7 @@ func TestClaimThatCannotRemoveAnEarlierOneIsNone(t *testing.T) {
 		t.Fatal(err)
 	}
 	broken := errors.New("input/output error")
-	second := open(t, vfs.NewFault(memory, func(op vfs.Op) error {
+	second := open(t, faultfs.NewFault(memory, func(op vfs.Op) error {
 		if op.Kind == vfs.OpRmdir && !op.After {
 			return broken
 		}
@@ -180,7 +181,7 @@ func TestClaimThatCannotRemoveAnEarlierOneIsNone(t *testing.T) {
 
 func TestUncheckedClaimIsNotAFence(t *testing.T) {
 	broken := errors.New("input/output error")
-	d := open(t, vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+	d := open(t, faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 		if op.Kind == vfs.OpCheck && op.Name != "" && !op.After {
 			return broken
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 var raising = clusterdir.Format{Level: 1, Target: 2, Ceiling: 2, Epoch: 1}
@@ -34,7 +35,7 @@ func expectVersion(t *testing.T, fs vfs.FS, version string) {
 }
 
 func TestVersionFollowsTheCeiling(t *testing.T) {
-	fs := vfs.NewCrash(0)
+	fs := faultfs.NewCrash(0)
 	d := open(t, fs, clusterdir.Options{})
 	expectFormat(t, fs, clusterdir.FormatAt(clusterdir.BaseLevel), "1")
 	_, err := d.Claim(t.Context())
@@ -50,7 +51,7 @@ func TestVersionFollowsTheCeiling(t *testing.T) {
 		{clusterdir.Format{Level: 1, Target: 1, Ceiling: 1, Epoch: 5}, "1"},
 	} {
 		must.Succeed(t, d.SetFormat(step.format, d.CheckClaim))
-		expectFormat(t, fs.PowerCut(vfs.SurviveNone), step.format, step.version)
+		expectFormat(t, fs.PowerCut(faultfs.SurviveNone), step.format, step.version)
 	}
 	if err := d.SetFormat(raising, d.CheckClaim); !errors.Is(err, clusterdir.ErrFormatChanged) {
 		t.Errorf("an outdated format: %v", err)
@@ -83,7 +84,7 @@ func TestReplacedControllerCannotSetTheFormat(t *testing.T) {
 		next := open(t, fs, clusterdir.Options{})
 		var seen clusterdir.Format
 		armed, calls := false, 0
-		old := open(t, vfs.NewFault(fs, func(op vfs.Op) error {
+		old := open(t, faultfs.NewFault(fs, func(op vfs.Op) error {
 			if !armed || op.After {
 				return nil
 			}
@@ -108,7 +109,7 @@ func TestReplacedControllerCannotSetTheFormat(t *testing.T) {
 
 func TestMoveKeepsTheLevelAndFencesJournals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		from, to := usedDirectory(t), vfs.NewCrash(0)
+		from, to := usedDirectory(t), faultfs.NewCrash(0)
 		must.Succeed(t, open(t, from, clusterdir.Options{}).SetFormat(raising, func() error { return nil }))
 		const journal = storage.JournalDir + "/1-1.ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 		must.Succeed(t, from.MkdirAll(journal+"/open"))

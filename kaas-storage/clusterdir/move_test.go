@@ -10,6 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 const (
@@ -26,9 +27,9 @@ func openDir(t *testing.T, fs vfs.FS, path string) vfs.Dir {
 }
 
 // usedDirectory returns a cluster directory with an epoch floor and a claimed log.
-func usedDirectory(t *testing.T) *vfs.Crash {
+func usedDirectory(t *testing.T) *faultfs.Crash {
 	t.Helper()
-	fs := vfs.NewCrash(0)
+	fs := faultfs.NewCrash(0)
 	must.Succeed(t, open(t, fs, clusterdir.Options{ClusterID: "ours"}).RaiseEpochFloor(7))
 	must.Succeed(t, fs.MkdirAll(slotPath+"/"+slotClaim))
 	must.Succeed(t, vfs.WriteFileAtomic(openDir(t, fs, slotPath), "log", []byte("offsets")))
@@ -57,12 +58,12 @@ func usable(t *testing.T, fs vfs.FS) bool {
 // move calls the hook for the file calls of both sides.
 func move(t *testing.T, from, to vfs.FS, hook vfs.Hook) error {
 	t.Helper()
-	source, err := vfs.NewFault(from, hook).OpenDir(".")
+	source, err := faultfs.NewFault(from, hook).OpenDir(".")
 	if err != nil {
 		return err
 	}
 	defer source.Close()
-	target, err := vfs.NewFault(to, hook).OpenDir(".")
+	target, err := faultfs.NewFault(to, hook).OpenDir(".")
 	if err != nil {
 		return err
 	}
@@ -71,10 +72,10 @@ func move(t *testing.T, from, to vfs.FS, hook vfs.Hook) error {
 }
 
 // mustMove moves, and expects the result to survive a power cut.
-func mustMove(t *testing.T, from, to *vfs.Crash) {
+func mustMove(t *testing.T, from, to *faultfs.Crash) {
 	t.Helper()
 	must.Succeed(t, move(t, from, to, nil))
-	from, to = from.PowerCut(vfs.SurviveNone), to.PowerCut(vfs.SurviveNone)
+	from, to = from.PowerCut(faultfs.SurviveNone), to.PowerCut(faultfs.SurviveNone)
 	if usable(t, from) || !usable(t, to) || slices.Contains(names(t, from, "."), "slots") {
 		t.Fatalf("after the move the source has %v, the target %v", names(t, from, "."), names(t, to, "."))
 	}
@@ -82,7 +83,7 @@ func mustMove(t *testing.T, from, to *vfs.Crash) {
 
 func TestMoveThereAndBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		first, second := usedDirectory(t), vfs.NewCrash(0)
+		first, second := usedDirectory(t), faultfs.NewCrash(0)
 		must.Succeed(t, second.MkdirAll("lost+found"))
 		write(t, second, ".kaas-volume.json", "stamp")
 		mustMove(t, first, second)
@@ -103,18 +104,18 @@ func TestMoveSurvivesAFailureAtEachCall(t *testing.T) {
 				n := 1
 				defer func() { t.Logf("ended at call %d", n) }()
 				for ; ; n++ {
-					from, to, calls := usedDirectory(t), vfs.NewCrash(0), 0
+					from, to, calls := usedDirectory(t), faultfs.NewCrash(0), 0
 					err := move(t, from, to, func(vfs.Op) error {
 						if calls++; calls == n || dies && calls > n {
 							return errCrash
 						}
 						return nil
 					})
-					if err == nil && !usable(t, to.PowerCut(vfs.SurviveNone)) {
+					if err == nil && !usable(t, to.PowerCut(faultfs.SurviveNone)) {
 						t.Fatal("success without a durable target")
 					}
-					checkRecovery(t, from, to, vfs.SurviveNone)
-					checkRecovery(t, from, to, vfs.SurviveSeeded(uint64(n)))
+					checkRecovery(t, from, to, faultfs.SurviveNone)
+					checkRecovery(t, from, to, faultfs.SurviveSeeded(uint64(n)))
 					mustMove(t, from, to)
 					if calls < n {
 						return
@@ -126,7 +127,7 @@ func TestMoveSurvivesAFailureAtEachCall(t *testing.T) {
 }
 
 // checkRecovery cuts the power, then finishes the move on one copy and takes it back on another.
-func checkRecovery(t *testing.T, from, to *vfs.Crash, choice vfs.Choice) {
+func checkRecovery(t *testing.T, from, to *faultfs.Crash, choice faultfs.Choice) {
 	t.Helper()
 	mustMove(t, from.PowerCut(choice), to.PowerCut(choice))
 	from, to = from.PowerCut(choice), to.PowerCut(choice)
@@ -141,7 +142,7 @@ func TestMoveRefusesOtherTargets(t *testing.T) {
 		from, foreign, filled := usedDirectory(t), vfs.NewMem(0), vfs.NewMem(0)
 		open(t, foreign, clusterdir.Options{})
 		write(t, filled, "thesis", "text")
-		backup := from.PowerCut(vfs.SurviveAll)
+		backup := from.PowerCut(faultfs.SurviveAll)
 		for name, to := range map[string]vfs.FS{"another cluster": foreign, "files": filled, "a backup": backup, "itself": from} {
 			if err := move(t, from, to, nil); err == nil || !usable(t, from) {
 				t.Errorf("move onto %s: %v", name, err)
@@ -150,7 +151,7 @@ func TestMoveRefusesOtherTargets(t *testing.T) {
 		if err := move(t, filled, from, nil); err != nil || len(names(t, filled, ".")) != 1 {
 			t.Errorf("taking a refused move back: %v; it leaves %v", err, names(t, filled, "."))
 		}
-		mustMove(t, from, vfs.NewCrash(0))
+		mustMove(t, from, faultfs.NewCrash(0))
 		for name, to := range map[string]vfs.FS{"an empty directory": vfs.NewMem(0), "a backup": backup} {
 			if err := move(t, from, to, nil); !errors.Is(err, clusterdir.ErrMoved) {
 				t.Errorf("second move, onto %s: %v", name, err)
@@ -164,13 +165,13 @@ func TestMoveNoticesOthers(t *testing.T) {
 	copiesLog := func(op vfs.Op) bool { return op.Kind == vfs.OpCreate && op.Name == "log" }
 	claimsSlot := func(op vfs.Op) bool { return op.Kind == vfs.OpHold && op.Path == slotPath }
 	claims := func(op vfs.Op) bool { return op.Kind == vfs.OpMkdir }
-	evict := func(t *testing.T, from, _ *vfs.Crash) {
+	evict := func(t *testing.T, from, _ *faultfs.Crash) {
 		must.Succeed(t, openDir(t, from, ".").Rmdir("leader.00000000"))
 	}
-	broker := func(t *testing.T, from, _ *vfs.Crash) { must.Succeed(t, from.MkdirAll("signs/broker")) }
+	broker := func(t *testing.T, from, _ *faultfs.Crash) { must.Succeed(t, from.MkdirAll("signs/broker")) }
 	for name, test := range map[string]struct {
 		when           func(vfs.Op) bool
-		other          func(t *testing.T, from, to *vfs.Crash)
+		other          func(t *testing.T, from, to *faultfs.Crash)
 		want           error
 		source, target bool // usable afterwards
 	}{
@@ -181,7 +182,7 @@ func TestMoveNoticesOthers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				from, to, happened := usedDirectory(t), vfs.NewCrash(0), false
+				from, to, happened := usedDirectory(t), faultfs.NewCrash(0), false
 				err := move(t, from, to, func(op vfs.Op) error {
 					if !happened && test.when(op) {
 						happened = true

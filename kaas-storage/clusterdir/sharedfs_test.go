@@ -9,6 +9,7 @@ import (
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func claimed(t *testing.T, fs vfs.FS) *clusterdir.Dir {
@@ -31,9 +32,9 @@ func TestClaimOnAFileSystemWithATrash(t *testing.T) {
 		"a weaker check, allowed": {vfs.CheckStatx, true, nil, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			client := vfs.NewStale(vfs.NewMem(0), c.check)
+			client := faultfs.NewStale(vfs.NewMem(0), c.check)
 			first := claimed(t, client)
-			client.Set(vfs.Trash)
+			client.Set(faultfs.Trash)
 			second := open(t, client, clusterdir.Options{AllowUnsafe: c.allowUnsafe})
 			if _, err := second.Claim(t.Context()); !errors.Is(err, c.claim) {
 				t.Errorf("second claim: %v, want %v", err, c.claim)
@@ -47,12 +48,12 @@ func TestClaimOnAFileSystemWithATrash(t *testing.T) {
 
 func TestDeadMountIsNeitherATakeoverNorADeletion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		client := vfs.NewStale(vfs.NewMem(0), vfs.CheckAuto)
+		client := faultfs.NewStale(vfs.NewMem(0), vfs.CheckAuto)
 		d := claimed(t, client)
 		if _, err := d.Root().Open("absent"); !errors.Is(err, fs.ErrNotExist) || d.CheckMounted() != nil {
 			t.Fatalf("on a live mount: %v, %v", err, d.CheckMounted())
 		}
-		client.Set(vfs.Evicted)
+		client.Set(faultfs.Evicted)
 		_, read := d.Root().Open("absent")
 		_, floor := d.EpochFloor()
 		_, known := d.VolumeKnown("bulk")

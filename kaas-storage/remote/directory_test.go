@@ -16,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 const key, content = "a/b/c", "records"
@@ -43,8 +44,8 @@ func TestDirectory(t *testing.T) {
 }
 
 func TestUnavailableDirectoryIsNotEmpty(t *testing.T) {
-	evicted := vfs.NewStale(vfs.NewMem(0), vfs.CheckAuto)
-	evicted.Set(vfs.Evicted)
+	evicted := faultfs.NewStale(vfs.NewMem(0), vfs.CheckAuto)
+	evicted.Set(faultfs.Evicted)
 	for name, store := range map[string]remote.Store{
 		"missing": remote.NewDirectory(filepath.Join(t.TempDir(), "missing"), vfs.Modes{}),
 		"evicted": remote.NewFS(evicted),
@@ -56,10 +57,10 @@ func TestUnavailableDirectoryIsNotEmpty(t *testing.T) {
 }
 
 func TestPutIsAtomicAndDurable(t *testing.T) {
-	disk := vfs.NewCrash(0)
-	store := remote.NewFS(vfs.NewFault(disk, func(op vfs.Op) error {
+	disk := faultfs.NewCrash(0)
+	store := remote.NewFS(faultfs.NewFault(disk, func(op vfs.Op) error {
 		for seed := range uint64(20) {
-			got, err := get(t.Context(), remote.NewFS(disk.PowerCut(vfs.SurviveSeeded(seed))))
+			got, err := get(t.Context(), remote.NewFS(disk.PowerCut(faultfs.SurviveSeeded(seed))))
 			if got != content && !errors.Is(err, remote.ErrNotFound) {
 				t.Errorf("power cut at %v, seed %d: %q, %v", op, seed, got, err)
 			}
@@ -74,7 +75,7 @@ func TestPutIsAtomicAndDurable(t *testing.T) {
 	if err := put(t.Context(), store); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := get(t.Context(), remote.NewFS(disk.PowerCut(vfs.SurviveNone))); got != content {
+	if got, err := get(t.Context(), remote.NewFS(disk.PowerCut(faultfs.SurviveNone))); got != content {
 		t.Errorf("after a power cut: %q, %v", got, err)
 	}
 }
@@ -82,7 +83,7 @@ func TestPutIsAtomicAndDurable(t *testing.T) {
 func TestAbandonedPutLeavesTheBodyAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		resume := make(chan struct{})
-		store := remote.NewFS(vfs.NewFault(vfs.NewMem(0), func(vfs.Op) error {
+		store := remote.NewFS(faultfs.NewFault(vfs.NewMem(0), func(vfs.Op) error {
 			<-resume
 			return nil
 		}))
@@ -103,7 +104,7 @@ func TestAbandonedPutLeavesTheBodyAlone(t *testing.T) {
 func TestListRemovesOldTemporaryFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := vfs.NewMem(0)
-		put(t.Context(), remote.NewFS(vfs.NewFault(disk, func(op vfs.Op) error {
+		put(t.Context(), remote.NewFS(faultfs.NewFault(disk, func(op vfs.Op) error {
 			if strings.HasPrefix(op.Name, "~") && op.Kind != vfs.OpCreate {
 				return syscall.EIO
 			}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // callClock measures the file calls of a file system, by kind.
@@ -19,7 +20,7 @@ type callClock struct {
 // timed puts a clock in front of a file system.
 func timed(disk vfs.FS) (vfs.FS, *callClock) {
 	c := &callClock{began: map[vfs.Op]time.Time{}, counts: map[vfs.OpKind]*callTime{}}
-	return vfs.NewFault(disk, c.hook), c
+	return faultfs.NewFault(disk, c.hook), c
 }
 
 func (c *callClock) hook(op vfs.Op) error {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func sideOf(disk vfs.FS, client string, mount vfs.Mount) side {
@@ -26,9 +27,9 @@ func testOptions() *Options {
 	return &Options{Dir: "memory", Peer: "x", JSON: true, Freeze: 5 * time.Second, Wait: time.Minute}
 }
 
-func stale(check vfs.ClaimCheck, staleness vfs.Staleness) func(vfs.FS) vfs.FS {
+func stale(check vfs.ClaimCheck, staleness faultfs.Staleness) func(vfs.FS) vfs.FS {
 	return func(server vfs.FS) vfs.FS {
-		client := vfs.NewStale(server, check)
+		client := faultfs.NewStale(server, check)
 		client.Set(staleness)
 		return client
 	}
@@ -37,7 +38,7 @@ func stale(check vfs.ClaimCheck, staleness vfs.Staleness) func(vfs.FS) vfs.FS {
 // failing calls the hook before each operation of a kind whose name has the prefix.
 func failing(kind vfs.OpKind, prefix string, hook func() error) func(vfs.FS) vfs.FS {
 	return func(server vfs.FS) vfs.FS {
-		return vfs.NewFault(server, func(op vfs.Op) error {
+		return faultfs.NewFault(server, func(op vfs.Op) error {
 			if op.Kind == kind && !op.After && strings.HasPrefix(op.Name, prefix) {
 				return hook()
 			}
@@ -61,7 +62,7 @@ func TestVerdicts(t *testing.T) {
 	}{
 		"sound":   {direct, direct, nfs, verdictSafe, "", "must be sync"},
 		"softerr": {direct, direct, vfs.Mount{Type: "nfs4", Options: "softerr"}, verdictSafe, "", "Mount with hard"},
-		"trash":   {stale(vfs.CheckSetattr, vfs.Trash), stale(vfs.CheckSetattr, vfs.Trash), nfs, verdictSafe, "", ""},
+		"trash":   {stale(vfs.CheckSetattr, faultfs.Trash), stale(vfs.CheckSetattr, faultfs.Trash), nfs, verdictSafe, "", ""},
 		"neither side gets a name": {
 			failing(vfs.OpMkdir, "race.0007", answer(syscall.EEXIST)), failing(vfs.OpMkdir, "race.0007", answer(syscall.EEXIST)),
 			nfs, verdictSafe, "", "",
@@ -71,11 +72,11 @@ func TestVerdicts(t *testing.T) {
 			nfs, verdictSafe, "", "outlasted",
 		},
 		"stale holder": {
-			stale(vfs.CheckStatx, vfs.CachedAttributes), direct,
+			stale(vfs.CheckStatx, faultfs.CachedAttributes), direct,
 			nfs, verdictUnsafe, "takeover from a holder at work", "acknowledged",
 		},
 		"trash with a weak check": {
-			stale(vfs.CheckStatx, vfs.Trash), stale(vfs.CheckStatx, vfs.Trash),
+			stale(vfs.CheckStatx, faultfs.Trash), stale(vfs.CheckStatx, faultfs.Trash),
 			nfs, verdictUnsafe, "the holder notices that its claim was removed", "still passes",
 		},
 		"old size of a reply": {

@@ -13,6 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // errIncomplete is the holder's result when the taker has reached no verdict.
@@ -218,7 +219,7 @@ var errNotStopped = errors.New("the holder acknowledged a record after it was re
 type freezer struct{ thawed atomic.Pointer[chan struct{}] }
 
 func (f *freezer) wrap(disk vfs.FS) vfs.FS {
-	return vfs.NewFault(disk, func(vfs.Op) error {
+	return faultfs.NewFault(disk, func(vfs.Op) error {
 		if thawed := f.thawed.Load(); thawed != nil {
 			<-*thawed
 		}

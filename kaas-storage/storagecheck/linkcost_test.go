@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // quota reports 64 MiB of free space, less what links and other writers have taken. It reports
@@ -28,7 +29,7 @@ const quotaBytes = 64 << 20
 
 func newQuota(server vfs.FS, perLink, perSecond int64) *quota {
 	q := &quota{perLink: perLink, perSecond: perSecond, began: time.Now(), changes: map[time.Time]int64{}}
-	q.FS = vfs.NewFault(server, func(op vfs.Op) error {
+	q.FS = faultfs.NewFault(server, func(op vfs.Op) error {
 		q.mu.Lock()
 		defer q.mu.Unlock()
 		if op.After && op.Err == nil && strings.HasSuffix(op.Path, "link-probe") {

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestMissingLinksOnlyWarn(t *testing.T) {
@@ -19,7 +20,7 @@ func TestMissingLinksOnlyWarn(t *testing.T) {
 		"links":    {direct, ""},
 		"no links": {failing(vfs.OpLink, "", answer(syscall.EPERM)), "link 1 of 33"},
 		"few links": {func(server vfs.FS) vfs.FS {
-			return vfs.NewFault(server, vfs.FailNth(10, func(op vfs.Op) bool { return op.Kind == vfs.OpLink && !op.After }, syscall.EMLINK))
+			return faultfs.NewFault(server, faultfs.FailNth(10, func(op vfs.Op) bool { return op.Kind == vfs.OpLink && !op.After }, syscall.EMLINK))
 		}, "link 10 of 33"},
 		"no moves": {failing(vfs.OpRename, "0", answer(syscall.EXDEV)), "rename"},
 	} {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // sized reports another free space than its file system has.
@@ -50,7 +51,7 @@ func speedSide(disk vfs.FS, usage vfs.Usage) side {
 func runSpeed(t *testing.T, usage vfs.Usage, progress func(line string, cancel func()), hook vfs.Hook) (r report, err error) {
 	t.Helper()
 	memory := vfs.NewMem(0)
-	both := speedSide(vfs.NewFault(memory, func(op vfs.Op) error {
+	both := speedSide(faultfs.NewFault(memory, func(op vfs.Op) error {
 		if op.Kind == vfs.OpSync && !op.After {
 			time.Sleep(10 * time.Millisecond)
 		}

@@ -9,6 +9,7 @@ import (
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func copies(t *testing.T, v *storage.Volume, topic topicdir.Topic) []topicdir.Copy {
@@ -125,7 +126,7 @@ func TestCopyIsMadeWhileTheLastOneGoes(t *testing.T) {
 		}
 		checkStep(topicdir.DestroyCopy(t.Context(), v, topic, topicdir.Copy{Partition: 1}))
 		count := 0
-		interrupted := vfs.NewFault(files, func(op vfs.Op) error {
+		interrupted := faultfs.NewFault(files, func(op vfs.Op) error {
 			if op.After {
 				return nil
 			}

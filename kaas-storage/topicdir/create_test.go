@@ -9,6 +9,7 @@ import (
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestCreatedPartitionsAreTakenAboveTheFloor(t *testing.T) {
@@ -92,12 +93,12 @@ func TestCreateIsFinishedAfterACrashAtAnyStep(t *testing.T) {
 
 func TestCreatedPartitionsSurviveAPowerCut(t *testing.T) {
 	topic := topicdir.Topic{Name: "orders", ID: firstID, Partitions: 3}
-	crash := vfs.NewCrash(0)
+	crash := faultfs.NewCrash(0)
 	create(t, volume(t, crash), topic, 0, 0)
 	base := rand.Uint64()
 	t.Logf("seed %d", base)
 	for seed := range uint64(20) {
-		v := volume(t, crash.PowerCut(vfs.SurviveSeeded(base+seed)))
+		v := volume(t, crash.PowerCut(faultfs.SurviveSeeded(base+seed)))
 		for partition := range topic.Partitions {
 			if _, err := take(t, v, topic, partition); err != nil {
 				t.Fatalf("seed %d: partition %d: %v", base+seed, partition, err)
@@ -125,7 +126,7 @@ func Example() {
 func TestCreateOutlivesTheDeletionOfANamesake(t *testing.T) {
 	memory := vfs.NewMem(0)
 	removed := false
-	faulty := vfs.NewFault(memory, func(op vfs.Op) error {
+	faulty := faultfs.NewFault(memory, func(op vfs.Op) error {
 		if op.Kind != vfs.OpMkdir || op.After || op.Name != secondID.String() || removed {
 			return nil
 		}

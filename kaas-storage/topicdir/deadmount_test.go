@@ -11,6 +11,7 @@ import (
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func errOf[R any](_ R, err error) error { return err }
@@ -36,7 +37,7 @@ func TestDeadMountIsNotAMissingTopic(t *testing.T) {
 			for calls := int64(0); ; calls++ {
 				var left atomic.Int64
 				left.Store(math.MaxInt64)
-				v := volume(t, vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+				v := volume(t, faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 					closes := op.Kind == vfs.OpCloseDir || op.Kind == vfs.OpCloseFile || op.Kind == vfs.OpCloseClaim
 					if !op.After && !closes && left.Add(-1) < 0 {
 						return syscall.ENOENT

@@ -11,6 +11,7 @@ import (
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
@@ -189,7 +190,7 @@ func TestEpochsOfATopicThatDisappears(t *testing.T) {
 		deleter := volume(t, server.Client("deleter").Process("deleter"))
 		create(t, deleter, topic, 0, 0)
 		var calls atomic.Int64
-		reader := volume(t, vfs.NewFault(server.Client("reader").Process("reader"), func(op vfs.Op) error {
+		reader := volume(t, faultfs.NewFault(server.Client("reader").Process("reader"), func(op vfs.Op) error {
 			if op.After || !strings.HasPrefix(op.Path, "orders") {
 				return nil
 			}

@@ -9,6 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // The first deletion dies before it has changed anything, and the last one finishes.
@@ -43,7 +44,7 @@ func TestFenceStopsTheLeaderAtEveryStepOfADeletion(t *testing.T) {
 func interruptedVolume(t *testing.T, fs vfs.FS, n int, other func()) (_ *storage.Volume, reached func() bool) {
 	t.Helper()
 	calls, opened := 0, false
-	v := volume(t, vfs.NewFault(fs, func(op vfs.Op) error {
+	v := volume(t, faultfs.NewFault(fs, func(op vfs.Op) error {
 		if opened && !op.After {
 			calls++
 			if calls == n {

@@ -11,6 +11,7 @@ import (
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 var (
@@ -36,7 +37,7 @@ func dyingVolume(t *testing.T, fs vfs.FS, n int) *storage.Volume {
 	t.Helper()
 	var changes atomic.Int64 // directories are made side by side
 	opened := false
-	dying := vfs.NewFault(fs, func(op vfs.Op) error {
+	dying := faultfs.NewFault(fs, func(op vfs.Op) error {
 		if op.After || !opened {
 			return nil
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // everyCut calls check with what power cuts before and after each changing
@@ -15,26 +16,26 @@ import (
 // of the unsynced changes.
 func everyCut(t *testing.T, run func(vfs.FS) error, check func(cut vfs.FS) error) (violations int) {
 	t.Helper()
-	crash := vfs.NewCrash(0)
+	crash := faultfs.NewCrash(0)
 	cuts := 0
-	try := func(op vfs.Op, label string, choose vfs.Choice) {
+	try := func(op vfs.Op, label string, choose faultfs.Choice) {
 		cuts++
 		if err := check(crash.PowerCut(choose)); err != nil {
 			violations++
 			t.Logf("%v, %s survives: %v", op, label, err)
 		}
 	}
-	err := run(vfs.NewFault(crash, func(op vfs.Op) error {
+	err := run(faultfs.NewFault(crash, func(op vfs.Op) error {
 		if !op.Kind.Mutating() {
 			return nil
 		}
-		try(op, "nothing", vfs.SurviveNone)
-		try(op, "all", vfs.SurviveAll)
+		try(op, "nothing", faultfs.SurviveNone)
+		try(op, "all", faultfs.SurviveAll)
 		for i, pending := range crash.Pending() {
-			try(op, pending.String(), vfs.SurviveOnly(i))
+			try(op, pending.String(), faultfs.SurviveOnly(i))
 		}
 		for seed := range uint64(32) {
-			try(op, fmt.Sprint("seed ", seed), vfs.SurviveSeeded(seed))
+			try(op, fmt.Sprint("seed ", seed), faultfs.SurviveSeeded(seed))
 		}
 		return nil
 	}))

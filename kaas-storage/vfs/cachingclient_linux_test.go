@@ -92,11 +92,11 @@ func (c *cachingClient) hold(t *testing.T, kernel fakeKernel, mountLine string) 
 	c.claim = held.(*osClaim)
 	mount := c.claim.handle.mount
 	mount.trust = kernel.trust(mount.key, mount.Mount)
-	mount.statx, mount.fadvise, mount.cachestat = c.statx, c.fadvise, c.cachestat
+	mount.Statx, mount.fadvise, mount.cachestat = c.Statx, c.fadvise, c.cachestat
 	mount.getdents, mount.getrusage = c.getdents, c.getrusage
 }
 
-func (c *cachingClient) statx(fd int, path string, flags, mask int, stat *unix.Statx_t) error {
+func (c *cachingClient) Statx(fd int, path string, flags, mask int, stat *unix.Statx_t) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.statxes++

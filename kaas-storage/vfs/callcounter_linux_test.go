@@ -6,6 +6,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // The counter must agree with a hook, which sees every operation.
@@ -16,7 +17,7 @@ func TestCallCounterCountsEveryOperation(t *testing.T) {
 		t.Fatal("only the real file system can be counted")
 	}
 	want := map[vfs.OpKind]int64{}
-	fsys := vfs.NewFault(disk, func(op vfs.Op) error {
+	fsys := faultfs.NewFault(disk, func(op vfs.Op) error {
 		if op.After && !errors.Is(op.Err, vfs.ErrNoPreallocation) {
 			want[op.Kind]++
 		}

@@ -48,15 +48,15 @@ func ParseClaimCheck(name string) (ClaimCheck, error) {
 	return CheckAuto, fmt.Errorf("unknown claim check %q: use auto, statx, setattr or setxattr", name)
 }
 
-// claimCalls are the file calls of a check, on the handle of one claim.
-type claimCalls interface {
-	setattr() error
-	// setxattr returns nil also if the attribute is missing or the file system has none.
-	setxattr() error
-	statx() (links uint32, err error)
+// ClaimCalls are the file calls of a check, on the handle of one claim.
+type ClaimCalls interface {
+	Setattr() error
+	// Setxattr returns nil also if the attribute is missing or the file system has none.
+	Setxattr() error
+	Statx() (links uint32, err error)
 }
 
-// run makes the check. path is for messages.
+// Run makes the check, for an implementation of Claim. path is for messages.
 //
 // The statx comes last. An NFS server may accept a setattr for a removed directory that it still
 // has in memory; its reply then has a link count of zero, which the client caches. So the statx
@@ -65,9 +65,9 @@ type claimCalls interface {
 //
 // Any process that has a handle may make the setattr, also a replaced leader, because nothing reads a
 // claim's times.
-func (c ClaimCheck) run(calls claimCalls, path string) error {
+func (c ClaimCheck) Run(calls ClaimCalls, path string) error {
 	if c >= CheckSetattr {
-		err := calls.setattr()
+		err := calls.Setattr()
 		if errors.Is(err, syscall.EPERM) {
 			// JuiceFS moves a removed directory to its trash, and refuses changes there. A missing
 			// permission would be EACCES.
@@ -78,11 +78,11 @@ func (c ClaimCheck) run(calls claimCalls, path string) error {
 		}
 	}
 	if c >= CheckSetxattr {
-		if err := calls.setxattr(); err != nil {
+		if err := calls.Setxattr(); err != nil {
 			return unlinkedIfGone(err, path)
 		}
 	}
-	links, err := calls.statx()
+	links, err := calls.Statx()
 	if err != nil {
 		return unlinkedIfGone(err, path)
 	}

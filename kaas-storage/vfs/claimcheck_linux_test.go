@@ -64,7 +64,7 @@ func TestTrustDoesNotReturnWithTheParameter(t *testing.T) {
 func TestCheckNoticesARemovalWhateverIsCached(t *testing.T) {
 	for name, c := range map[string]struct {
 		client  *cachingClient
-		setattr bool
+		Setattr bool
 	}{
 		"statx is cached":                    {&cachingClient{}, false},
 		"the server lists removed claims":    {&cachingClient{statxAsks: true, listsRemoved: true}, false},
@@ -78,10 +78,10 @@ func TestCheckNoticesARemovalWhateverIsCached(t *testing.T) {
 			for range 3 { // the later ones must rewind the handle and drop the page
 				c.client.pass(t)
 			}
-			if written := c.client.written(t); written != c.setattr {
-				t.Errorf("setattr: %t, want %t", written, c.setattr)
+			if written := c.client.written(t); written != c.Setattr {
+				t.Errorf("setattr: %t, want %t", written, c.Setattr)
 			}
-			if d, _ := Describe(c.client.claim); (d.Check == CheckSetattr) != c.setattr {
+			if d, _ := Describe(c.client.claim); (d.Check == CheckSetattr) != c.Setattr {
 				t.Errorf("the check is described as %v", d.Check)
 			}
 			c.client.requireFence(t)

@@ -64,7 +64,7 @@ func provesCache(measure func() (switched bool, err error)) bool {
 
 func (c *osClaim) measureStatx() (switched bool, err error) {
 	return c.handle.mount.leavesProcessor(func() error {
-		_, err := c.statx()
+		_, err := c.Statx()
 		return err
 	})
 }

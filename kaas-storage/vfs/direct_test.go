@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
@@ -33,7 +34,7 @@ func TestDirectReadsPastAStaleCache(t *testing.T) {
 		server := fileserver.New(fileserver.Policy{OldSize: stale, OldPage: stale})
 		writer, _ := server.Client("writer").Process("p").OpenDir(".")
 		// A wrapper must not hide the cache.
-		reader, _ := vfs.NewFault(server.Client("reader").Process("p"), func(vfs.Op) error { return nil }).OpenDir(".")
+		reader, _ := faultfs.NewFault(server.Client("reader").Process("p"), func(vfs.Op) error { return nil }).OpenDir(".")
 		want := make([]byte, c.size)
 		rand.NewChaCha8([32]byte{}).Read(want)
 		file, _ := writer.Create("f")

@@ -5,19 +5,14 @@
 // noticed ([Claim]), data syncs and directory syncs. Snapshots also need [Link] and [Move]. Nothing
 // here knows what a log is.
 //
-// There are five file systems:
+// There are two file systems:
 //
 //   - [OS] is the real one, on Linux and macOS. The build tag kaas_portable selects the backend of
 //     macOS on Linux, for tests.
 //   - [Mem] keeps everything in memory, within a budget of bytes.
-//   - [Fault] wraps another one and calls a hook around every operation, which
-//     may fail it, shorten it or block it.
-//   - [Crash] is a memory file system that knows what has been synced and can
-//     show what a power cut leaves behind.
-//   - [Stale] wraps another one and hides the removal of a claim, as the clients
-//     of some shared file systems do.
 //
-// All of them pass the conformance tests in package vfstest.
+// Both pass the conformance tests in package vfstest. Package faultfs has file systems that fail or
+// lose power, for tests; a [Hook] controls their operations.
 //
 // # Claim checks
 //

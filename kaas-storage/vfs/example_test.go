@@ -3,7 +3,6 @@ package vfs_test
 import (
 	"errors"
 	"fmt"
-	"syscall"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -38,29 +37,4 @@ func ExampleClaim() {
 	// Output:
 	// <nil>
 	// true
-}
-
-func ExampleFailNth() {
-	firstSync := func(op vfs.Op) bool { return op.Kind == vfs.OpSyncDir && !op.After }
-	fsys := vfs.NewFault(vfs.NewMem(1<<20), vfs.FailNth(1, firstSync, syscall.EIO))
-	dir, _ := fsys.OpenDir(".")
-	defer dir.Close()
-	fmt.Println(dir.Sync())
-	fmt.Println(dir.Sync())
-	// Output:
-	// sync directory .: input/output error
-	// <nil>
-}
-
-func ExampleCrash_PowerCut() {
-	fsys := vfs.NewCrash(1 << 20)
-	dir, _ := fsys.OpenDir(".")
-	defer dir.Close()
-	_ = dir.Mkdir("kept")
-	_ = dir.Sync()
-	_ = dir.Mkdir("lost")
-	after, _ := fsys.PowerCut(vfs.SurviveNone).OpenDir(".")
-	defer after.Close()
-	fmt.Println(after.List())
-	// Output: [{kept true 0 0001-01-01 00:00:00 +0000 UTC}] <nil>
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestCheckMounted(t *testing.T) {
@@ -25,7 +26,7 @@ func TestCheckMounted(t *testing.T) {
 		"timeout":               {"stamp", syscall.ETIMEDOUT, nil, false, syscall.ETIMEDOUT},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir, err := vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+			dir, err := faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 				if op.Kind == vfs.OpList && c.refreshes {
 					c.open = nil
 				}

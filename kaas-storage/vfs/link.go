@@ -59,9 +59,7 @@ func innermost(dir Dir) Dir {
 	return dir
 }
 
-func (d *staleDir) Unwrap() Dir   { return d.Dir }
 func (d *guardedDir) Unwrap() Dir { return d.inner }
-func (d *faultDir) Unwrap() Dir   { return d.inner }
 
 func (d *guardedDir) Link(name string, to Dir, newName string) error {
 	return d.guard.confirm(Link(d.inner, name, to, newName))
@@ -69,14 +67,4 @@ func (d *guardedDir) Link(name string, to Dir, newName string) error {
 
 func (d *guardedDir) Move(name string, to Dir, newName string) error {
 	return d.guard.confirm(Move(d.inner, name, to, newName))
-}
-
-func (d *faultDir) Link(name string, to Dir, newName string) error {
-	op := Op{Kind: OpLink, Path: d.path, Name: name, NewPath: to.Path(), NewName: newName}
-	return d.fault.run(op, func() error { return Link(d.inner, name, to, newName) })
-}
-
-func (d *faultDir) Move(name string, to Dir, newName string) error {
-	op := Op{Kind: OpRename, Path: d.path, Name: name, NewPath: to.Path(), NewName: newName}
-	return d.fault.run(op, func() error { return Move(d.inner, name, to, newName) })
 }

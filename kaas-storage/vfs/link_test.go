@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
@@ -20,9 +21,9 @@ type crashable struct {
 }
 
 func crashables() map[string]crashable {
-	memory, server := vfs.NewCrash(0), fileserver.New(fileserver.Policy{})
+	memory, server := faultfs.NewCrash(0), fileserver.New(fileserver.Policy{})
 	return map[string]crashable{
-		"Crash": {memory, func(seed uint64) vfs.FS { return memory.PowerCut(vfs.SurviveSeeded(seed)) }},
+		"Crash": {memory, func(seed uint64) vfs.FS { return memory.PowerCut(faultfs.SurviveSeeded(seed)) }},
 		"fileserver": {server.Client("a").Process("a"), func(seed uint64) vfs.FS {
 			random := rand.New(rand.NewPCG(seed, seed))
 			server.Crash(func(fileserver.Change) bool { return random.IntN(2) == 0 })
@@ -94,10 +95,10 @@ func TestWhatACrashLeavesOfLinksAndMoves(t *testing.T) {
 
 func TestLinksShareTheirSpaceAfterAPowerCut(t *testing.T) {
 	const size = 1 << 20
-	before := vfs.NewCrash(4 * size)
+	before := faultfs.NewCrash(4 * size)
 	dirs := threeDirectories(t, before)
 	must.Succeed(t, errors.Join(vfs.WriteFileAtomic(dirs[0], "f", make([]byte, size)), vfs.Link(dirs[0], "f", dirs[1], "f")))
-	after := before.PowerCut(vfs.SurviveAll)
+	after := before.PowerCut(faultfs.SurviveAll)
 	dirs = threeDirectories(t, after)
 	for i, want := range []int64{1, 1, 0} {
 		usage, err := after.Usage()

@@ -6,10 +6,11 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestLockLastsUntilClose(t *testing.T) {
-	disks := map[string]vfs.FS{"memory": vfs.NewFault(vfs.NewMem(0), nil)}
+	disks := map[string]vfs.FS{"memory": faultfs.NewFault(vfs.NewMem(0), nil)}
 	if disk, err := vfs.OS(t.TempDir()); !errors.Is(err, vfs.ErrUnsupported) {
 		must.Succeed(t, err)
 		disks["disk"] = disk

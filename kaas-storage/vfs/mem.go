@@ -1,9 +1,10 @@
 package vfs
 
 import (
-	"sync"
 	"syscall"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/internal/memtree"
 )
 
 // Mem is a file system in memory. Bytes are stored once and count against a
@@ -11,36 +12,16 @@ import (
 // one), each file and directory costs 512 bytes more; beyond the budget writes give
 // syscall.ENOSPC. Removed files keep their bytes until their last handle is
 // closed. Errors are those that Linux gives. Syncs have nothing to do.
-type Mem struct {
-	space *budget
-	// tree guards every directory's entries. It is taken before a file's
-	// lock and never held while file content is copied.
-	tree    sync.RWMutex
-	root    *memDir
-	journal journal
-}
+type Mem struct{ memTree }
 
-// journal is notified of every change, in the order in which it takes effect, under the
-// lock that orders it. Crash implements it.
-type journal interface {
-	wrote(file *memFile, p []byte, off int64)
-	truncated(file *memFile, size int64)
-	syncedFile(file *memFile)
-	linked(dir *memDir, path, name string, child memNode)
-	unlinked(dir *memDir, path, name string, child memNode)
-	renamed(from, to *memDir, path, oldName, newName string, child memNode)
-	syncedDir(dir *memDir)
-}
-
-// memNode is a *memDir or a *memFile.
-type memNode interface {
-	entry(name string) Entry
-	unlink(space *budget)
-}
+// memTree is embedded, so that package faultfs can reach its fields.
+type memTree = memtree.Tree
 
 // NewMem makes an empty file system of the given size in bytes. Zero or less means no limit.
 func NewMem(budgetBytes int64) *Mem {
-	return &Mem{space: &budget{limits: Limits{Bytes: budgetBytes}}, root: newMemDir(time.Now())}
+	m := &Mem{memTree{Space: &memtree.Budget{}, Root: memtree.NewDir(time.Now())}}
+	m.SetLimits(Limits{Bytes: budgetBytes})
+	return m
 }
 
 // OpenDir implements FS.
@@ -49,15 +30,15 @@ func (m *Mem) OpenDir(path string) (Dir, error) {
 	if err != nil {
 		return nil, err
 	}
-	m.tree.RLock()
-	defer m.tree.RUnlock()
-	node := m.root
+	m.Mu.RLock()
+	defer m.Mu.RUnlock()
+	node := m.Root
 	for _, element := range elements {
-		child, ok := node.entries[element]
+		child, ok := node.Entries[element]
 		if !ok {
 			return nil, pathError("open", "", path, syscall.ENOENT)
 		}
-		if node, ok = child.(*memDir); !ok {
+		if node, ok = child.(*memtree.Dir); !ok {
 			return nil, pathError("open", "", path, syscall.ENOTDIR)
 		}
 	}
@@ -65,13 +46,12 @@ func (m *Mem) OpenDir(path string) (Dir, error) {
 }
 
 // MkdirAll implements FS.
-func (m *Mem) MkdirAll(path string) error { return mkdirAll(m, path) }
+func (m *Mem) MkdirAll(path string) error { return MkdirAll(m, path) }
 
 // Usage implements FS. The total is the budget.
 func (m *Mem) Usage() (Usage, error) {
-	m.space.mu.Lock()
-	defer m.space.mu.Unlock()
-	return m.space.limits.Usage(m.space.bytes, m.space.inodes), nil
+	limits, bytes, inodes := m.Space.State()
+	return Limits(limits).Usage(bytes, inodes), nil
 }
 
 // Close does nothing: the content lives as long as the Mem is referred to and

@@ -4,13 +4,15 @@ import (
 	"io/fs"
 	"path"
 	"sync/atomic"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/internal/memtree"
 )
 
-// memClaim is a Claim on a memDir.
+// memClaim is a Claim on a memtree.Dir.
 type memClaim struct {
 	fs     *Mem
-	node   *memDir
-	parent *memDir // for good: a rename leaves a node in its directory
+	node   *memtree.Dir
+	parent *memtree.Dir // for good: a rename leaves a node in its directory
 	path   string
 	closed atomic.Bool
 }
@@ -19,9 +21,9 @@ func (c *memClaim) Check() error {
 	if c.closed.Load() {
 		return pathError("check", c.path, "", fs.ErrClosed)
 	}
-	c.fs.tree.RLock()
-	defer c.fs.tree.RUnlock()
-	if c.node.removed {
+	c.fs.Mu.RLock()
+	defer c.fs.Mu.RUnlock()
+	if c.node.Removed {
 		return pathError("check", c.path, "", ErrUnlinked)
 	}
 	return nil

@@ -7,37 +7,17 @@ import (
 	"slices"
 	"sync/atomic"
 	"syscall"
-	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/internal/memtree"
 )
 
 // longestName is Linux's NAME_MAX.
 const longestName = 255
 
-// memDir is a directory's inode; Mem.tree guards it.
-type memDir struct {
-	entries  map[string]memNode
-	removed  bool
-	modified time.Time
-	shadow   *shadowDir
-}
-
-func newMemDir(now time.Time) *memDir {
-	return &memDir{entries: make(map[string]memNode), modified: now}
-}
-
-func (d *memDir) entry(name string) Entry {
-	return Entry{Name: name, IsDir: true, ModTime: d.modified}
-}
-
-func (d *memDir) unlink(space *budget) {
-	d.removed = true
-	space.give(nodeCost, 1)
-}
-
-// memDirHandle is an opened memDir.
+// memDirHandle is an opened memtree.Dir.
 type memDirHandle struct {
 	fs     *Mem
-	node   *memDir
+	node   *memtree.Dir
 	path   string
 	closed atomic.Bool
 }
@@ -66,35 +46,35 @@ func (h *memDirHandle) begin(operation, name string) error {
 }
 
 // lookup finds an entry; the caller holds the tree's lock.
-func (h *memDirHandle) lookup(operation, name string) (memNode, error) {
+func (h *memDirHandle) lookup(operation, name string) (memtree.Node, error) {
 	if err := h.begin(operation, name); err != nil {
 		return nil, err
 	}
-	child, ok := h.node.entries[name]
+	child, ok := h.node.Entries[name]
 	if !ok {
 		return nil, pathError(operation, h.path, name, syscall.ENOENT)
 	}
 	return child, nil
 }
 
-func (h *memDirHandle) lookupDir(operation, name string) (*memDir, error) {
+func (h *memDirHandle) lookupDir(operation, name string) (*memtree.Dir, error) {
 	child, err := h.lookup(operation, name)
 	if err != nil {
 		return nil, err
 	}
-	dir, ok := child.(*memDir)
+	dir, ok := child.(*memtree.Dir)
 	if !ok {
 		return nil, pathError(operation, h.path, name, syscall.ENOTDIR)
 	}
 	return dir, nil
 }
 
-func (h *memDirHandle) lookupFile(operation, name string) (*memFile, error) {
+func (h *memDirHandle) lookupFile(operation, name string) (*memtree.File, error) {
 	child, err := h.lookup(operation, name)
 	if err != nil {
 		return nil, err
 	}
-	file, ok := child.(*memFile)
+	file, ok := child.(*memtree.File)
 	if !ok {
 		return nil, pathError(operation, h.path, name, syscall.EISDIR)
 	}
@@ -102,8 +82,8 @@ func (h *memDirHandle) lookupFile(operation, name string) (*memFile, error) {
 }
 
 func (h *memDirHandle) OpenDir(name string) (Dir, error) {
-	h.fs.tree.RLock()
-	defer h.fs.tree.RUnlock()
+	h.fs.Mu.RLock()
+	defer h.fs.Mu.RUnlock()
 	node, err := h.lookupDir("open", name)
 	if err != nil {
 		return nil, err
@@ -115,18 +95,18 @@ func (h *memDirHandle) Open(name string) (File, error)      { return h.openFile(
 func (h *memDirHandle) OpenWrite(name string) (File, error) { return h.openFile(name, true) }
 
 func (h *memDirHandle) openFile(name string, writable bool) (File, error) {
-	h.fs.tree.RLock()
-	defer h.fs.tree.RUnlock()
+	h.fs.Mu.RLock()
+	defer h.fs.Mu.RUnlock()
 	node, err := h.lookupFile("open", name)
 	if err != nil {
 		return nil, err
 	}
-	return node.open(h, name, writable), nil
+	return h.openNode(node, name, writable), nil
 }
 
 func (h *memDirHandle) Hold(name string) (Claim, error) {
-	h.fs.tree.RLock()
-	defer h.fs.tree.RUnlock()
+	h.fs.Mu.RLock()
+	defer h.fs.Mu.RUnlock()
 	node, err := h.lookupDir("hold", name)
 	if err != nil {
 		return nil, err
@@ -135,40 +115,46 @@ func (h *memDirHandle) Hold(name string) (Claim, error) {
 }
 
 func (h *memDirHandle) Stat(name string) (Entry, error) {
-	h.fs.tree.RLock()
-	defer h.fs.tree.RUnlock()
+	h.fs.Mu.RLock()
+	defer h.fs.Mu.RUnlock()
 	node, err := h.lookup("stat", name)
 	if err != nil {
 		return Entry{}, err
 	}
-	return node.entry(name), nil
+	return entryOf(node, name), nil
+}
+
+func entryOf(node memtree.Node, name string) Entry {
+	size, modified := node.Stat()
+	_, isDir := node.(*memtree.Dir)
+	return Entry{Name: name, IsDir: isDir, Size: size, ModTime: modified}
 }
 
 func (h *memDirHandle) List() ([]Entry, error) {
-	h.fs.tree.RLock()
-	defer h.fs.tree.RUnlock()
+	h.fs.Mu.RLock()
+	defer h.fs.Mu.RUnlock()
 	if h.closed.Load() {
 		return nil, pathError("list", h.path, "", fs.ErrClosed)
 	}
-	if h.node.removed {
+	if h.node.Removed {
 		return nil, pathError("list", h.path, "", syscall.ENOENT)
 	}
-	entries := make([]Entry, 0, len(h.node.entries))
-	for _, name := range slices.Sorted(maps.Keys(h.node.entries)) {
-		_, isDir := h.node.entries[name].(*memDir)
+	entries := make([]Entry, 0, len(h.node.Entries))
+	for _, name := range slices.Sorted(maps.Keys(h.node.Entries)) {
+		_, isDir := h.node.Entries[name].(*memtree.Dir)
 		entries = append(entries, Entry{Name: name, IsDir: isDir})
 	}
 	return entries, nil
 }
 
 func (h *memDirHandle) Sync() error {
-	h.fs.tree.Lock()
-	defer h.fs.tree.Unlock()
+	h.fs.Mu.Lock()
+	defer h.fs.Mu.Unlock()
 	if h.closed.Load() {
 		return pathError("sync", h.path, "", fs.ErrClosed)
 	}
-	if h.fs.journal != nil {
-		h.fs.journal.syncedDir(h.node)
+	if h.fs.Journal != nil {
+		h.fs.Journal.SyncedDir(h.node)
 	}
 	return nil
 }

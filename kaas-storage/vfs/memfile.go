@@ -4,64 +4,29 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"sync"
 	"syscall"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/internal/memtree"
 )
 
-// memFile is a file's inode.
-type memFile struct {
-	space *budget
-
-	mu       sync.RWMutex
-	content  chunks
-	links    int
-	handles  int
-	modified time.Time
-	shadow   *shadowFile
-	lockedBy *memFileHandle // see TryLock; it may be closed
-}
-
-func (f *memFile) entry(name string) Entry {
-	f.mu.RLock()
-	defer f.mu.RUnlock()
-	return Entry{Name: name, Size: f.content.size, ModTime: f.modified}
-}
-
-func (f *memFile) unlink(space *budget) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.links--
-	space.give(nodeCost, 0)
-	if f.links == 0 {
-		space.give(0, 1)
-	}
-	f.releaseLocked()
-}
-
-// open makes a handle; the caller holds the tree's lock, so that a removal
+// openNode makes a handle; the caller holds the tree's lock, so that a removal
 // cannot free the bytes before the handle counts.
-func (f *memFile) open(dir *memDirHandle, name string, writable bool) *memFileHandle {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.handles++
-	return &memFileHandle{node: f, journal: dir.fs.journal, directory: dir.path, name: name, writable: writable}
+func (h *memDirHandle) openNode(f *memtree.File, name string, writable bool) *memFileHandle {
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	f.Handles++
+	return &memFileHandle{node: f, journal: h.fs.Journal, directory: h.path, name: name, writable: writable}
 }
 
-func (f *memFile) releaseLocked() {
-	if f.links == 0 && f.handles == 0 {
-		f.content.release(f.space)
-	}
-}
-
-// memFileHandle is an opened memFile.
+// memFileHandle is an opened memtree.File.
 type memFileHandle struct {
-	node      *memFile
-	journal   journal
+	node      *memtree.File
+	journal   memtree.Journal
 	directory string
 	name      string
 	writable  bool
-	closed    bool // guarded by node.mu
+	closed    bool // guarded by node.Mu
 }
 
 func (h *memFileHandle) Name() string     { return h.name }
@@ -72,15 +37,15 @@ func (h *memFileHandle) fail(operation string, err error) error {
 }
 
 func (h *memFileHandle) ReadAt(p []byte, off int64) (int, error) {
-	h.node.mu.RLock()
-	defer h.node.mu.RUnlock()
+	h.node.Mu.RLock()
+	defer h.node.Mu.RUnlock()
 	if h.closed {
 		return 0, h.fail("read", fs.ErrClosed)
 	}
 	if off < 0 {
 		return 0, h.fail("read", syscall.EINVAL)
 	}
-	n := h.node.content.readAt(p, off)
+	n := h.node.Content.ReadAt(p, off)
 	if n < len(p) {
 		return n, io.EOF
 	}
@@ -88,8 +53,8 @@ func (h *memFileHandle) ReadAt(p []byte, off int64) (int, error) {
 }
 
 func (h *memFileHandle) WriteAt(p []byte, off int64) (int, error) {
-	h.node.mu.Lock()
-	defer h.node.mu.Unlock()
+	h.node.Mu.Lock()
+	defer h.node.Mu.Unlock()
 	n, err := h.writeLocked(p, off)
 	if err != nil {
 		return n, h.fail("write", err)
@@ -98,8 +63,8 @@ func (h *memFileHandle) WriteAt(p []byte, off int64) (int, error) {
 }
 
 func (h *memFileHandle) WriteVec(bufs [][]byte, off int64) (int64, error) {
-	h.node.mu.Lock()
-	defer h.node.mu.Unlock()
+	h.node.Mu.Lock()
+	defer h.node.Mu.Unlock()
 	var written int64
 	for _, buf := range bufs {
 		n, err := h.writeLocked(buf, off+written)
@@ -118,15 +83,15 @@ func (h *memFileHandle) writeLocked(p []byte, off int64) (int, error) {
 	if !h.writable {
 		return 0, syscall.EBADF
 	}
-	n, err := h.node.content.writeAt(h.node.space, p, off)
-	h.node.modified = time.Now()
+	n, err := h.node.Content.WriteAt(h.node.Space, p, off)
+	h.node.Modified = time.Now()
 	if h.journal != nil && n > 0 {
-		h.journal.wrote(h.node, p[:n], off)
+		h.journal.Wrote(h.node, p[:n], off)
 	}
 	return n, err
 }
 
-// Extend implements Extender for a Crash. Memory itself gains nothing by it.
+// Extend implements Extender for a faultfs.Crash. Memory itself gains nothing by it.
 func (h *memFileHandle) Extend(off, size int64) error {
 	if h.journal == nil {
 		return h.fail("extend", ErrNoPreallocation)
@@ -135,19 +100,19 @@ func (h *memFileHandle) Extend(off, size int64) error {
 	return err
 }
 
-// Preallocate implements Preallocator for a Crash, whose budget then counts the blocks.
+// Preallocate implements Preallocator for a faultfs.Crash, whose budget then counts the blocks.
 func (h *memFileHandle) Preallocate(off, size int64) error {
-	h.node.mu.Lock()
-	defer h.node.mu.Unlock()
+	h.node.Mu.Lock()
+	defer h.node.Mu.Unlock()
 	switch {
 	case h.journal == nil:
 		return h.fail("preallocate", ErrNoPreallocation)
 	case h.closed:
 		return h.fail("preallocate", fs.ErrClosed)
-	case !h.writable || off < 0 || size > largestMemFile-off:
+	case !h.writable || off < 0 || size > memtree.LargestFile-off:
 		return h.fail("preallocate", syscall.EINVAL)
 	}
-	if err := h.node.content.growBlocks(h.node.space, off+size); err != nil {
+	if err := h.node.Content.GrowBlocks(h.node.Space, off+size); err != nil {
 		return h.fail("preallocate", err)
 	}
 	return nil
@@ -155,51 +120,51 @@ func (h *memFileHandle) Preallocate(off, size int64) error {
 
 // Truncate implements Extender.
 func (h *memFileHandle) Truncate(size int64) error {
-	h.node.mu.Lock()
-	defer h.node.mu.Unlock()
+	h.node.Mu.Lock()
+	defer h.node.Mu.Unlock()
 	switch {
 	case h.closed:
 		return h.fail("truncate", fs.ErrClosed)
-	case !h.writable || size < 0 || size > h.node.content.size:
+	case !h.writable || size < 0 || size > h.node.Content.Size:
 		return h.fail("truncate", syscall.EINVAL)
 	}
-	h.node.content.truncate(h.node.space, size)
-	h.node.modified = time.Now()
+	h.node.Content.Truncate(h.node.Space, size)
+	h.node.Modified = time.Now()
 	if h.journal != nil {
-		h.journal.truncated(h.node, size)
+		h.journal.Truncated(h.node, size)
 	}
 	return nil
 }
 
 func (h *memFileHandle) Sync() error {
-	h.node.mu.Lock()
-	defer h.node.mu.Unlock()
+	h.node.Mu.Lock()
+	defer h.node.Mu.Unlock()
 	if h.closed {
 		return h.fail("sync", fs.ErrClosed)
 	}
 	if h.journal != nil {
-		h.journal.syncedFile(h.node)
+		h.journal.SyncedFile(h.node)
 	}
 	return nil
 }
 
 func (h *memFileHandle) Size() (int64, error) {
-	h.node.mu.RLock()
-	defer h.node.mu.RUnlock()
+	h.node.Mu.RLock()
+	defer h.node.Mu.RUnlock()
 	if h.closed {
 		return 0, h.fail("stat", fs.ErrClosed)
 	}
-	return h.node.content.size, nil
+	return h.node.Content.Size, nil
 }
 
 func (h *memFileHandle) Close() error {
-	h.node.mu.Lock()
-	defer h.node.mu.Unlock()
+	h.node.Mu.Lock()
+	defer h.node.Mu.Unlock()
 	if h.closed {
 		return h.fail("close", fs.ErrClosed)
 	}
 	h.closed = true
-	h.node.handles--
-	h.node.releaseLocked()
+	h.node.Handles--
+	h.node.ReleaseLocked()
 	return nil
 }

@@ -3,11 +3,13 @@ package vfs
 import (
 	"syscall"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/internal/memtree"
 )
 
 // between finds the entry and the target of a call on two directories. The caller holds the tree's
 // lock.
-func (h *memDirHandle) between(operation, name string, to Dir, newName string) (memNode, *memDirHandle, error) {
+func (h *memDirHandle) between(operation, name string, to Dir, newName string) (memtree.Node, *memDirHandle, error) {
 	target, is := to.(*memDirHandle)
 	if !is || target.fs != h.fs {
 		return nil, nil, pathError(operation, h.path, name, syscall.EXDEV)
@@ -16,40 +18,40 @@ func (h *memDirHandle) between(operation, name string, to Dir, newName string) (
 		return nil, nil, err
 	}
 	node, err := h.lookup(operation, name)
-	if err == nil && target.node.removed {
+	if err == nil && target.node.Removed {
 		err = pathError(operation, target.path, newName, syscall.ENOENT)
 	}
 	return node, target, err
 }
 
 func (h *memDirHandle) Link(name string, to Dir, newName string) error {
-	h.fs.tree.Lock()
-	defer h.fs.tree.Unlock()
+	h.fs.Mu.Lock()
+	defer h.fs.Mu.Unlock()
 	node, target, err := h.between("link", name, to, newName)
 	if err != nil {
 		return err
 	}
-	file, isFile := node.(*memFile)
+	file, isFile := node.(*memtree.File)
 	if !isFile {
 		return pathError("link", h.path, name, syscall.EPERM)
 	}
 	if err := target.link("link", newName, file, 0); err != nil {
 		return err
 	}
-	file.mu.Lock()
-	defer file.mu.Unlock()
-	file.links++
+	file.Mu.Lock()
+	defer file.Mu.Unlock()
+	file.Links++
 	return nil
 }
 
 func (h *memDirHandle) Move(name string, to Dir, newName string) error {
-	h.fs.tree.Lock()
-	defer h.fs.tree.Unlock()
+	h.fs.Mu.Lock()
+	defer h.fs.Mu.Unlock()
 	node, target, err := h.between("rename", name, to, newName)
 	if err != nil {
 		return err
 	}
-	replaced := target.node.entries[newName]
+	replaced := target.node.Entries[newName]
 	if replaced == node {
 		return nil
 	}
@@ -60,24 +62,24 @@ func (h *memDirHandle) Move(name string, to Dir, newName string) error {
 		return pathError("rename", target.path, newName, err)
 	}
 	if replaced != nil {
-		replaced.unlink(h.fs.space)
+		replaced.Unlink(h.fs.Space)
 	}
-	delete(h.node.entries, name)
-	target.node.entries[newName] = node
-	h.node.modified, target.node.modified = time.Now(), time.Now()
-	if h.fs.journal != nil {
-		h.fs.journal.renamed(h.node, target.node, h.path, name, newName, node)
+	delete(h.node.Entries, name)
+	target.node.Entries[newName] = node
+	h.node.Modified, target.node.Modified = time.Now(), time.Now()
+	if h.fs.Journal != nil {
+		h.fs.Journal.Renamed(h.node, target.node, h.path, name, newName, node)
 	}
 	return nil
 }
 
 // contains reports whether dir is node or lies below it.
-func contains(node memNode, dir *memDir) bool {
-	top, isDir := node.(*memDir)
+func contains(node memtree.Node, dir *memtree.Dir) bool {
+	top, isDir := node.(*memtree.Dir)
 	if !isDir || top == dir {
 		return isDir
 	}
-	for _, child := range top.entries {
+	for _, child := range top.Entries {
 		if contains(child, dir) {
 			return true
 		}

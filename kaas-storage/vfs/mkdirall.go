@@ -5,9 +5,9 @@ import (
 	"io/fs"
 )
 
-// mkdirAll is FS.MkdirAll for every implementation, made of Dir's operations, so
+// MkdirAll is FS.MkdirAll for every implementation, made of Dir's operations, so
 // that a fault or a power cut can come between any two of them.
-func mkdirAll(fsys FS, path string) error {
+func MkdirAll(fsys FS, path string) error {
 	elements, err := splitPath("mkdir", path)
 	if err != nil {
 		return err

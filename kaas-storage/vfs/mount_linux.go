@@ -26,7 +26,7 @@ type osMount struct {
 
 	// The system calls whose flags matter only on a file server, so that tests can see them.
 	openat  func(dirfd int, path string, flags int, mode uint32) (int, error)
-	statx   func(dirfd int, path string, flags, mask int, stat *unix.Statx_t) error
+	Statx   func(dirfd int, path string, flags, mask int, stat *unix.Statx_t) error
 	fadvise func(fd int, offset, length int64, advice int) error
 
 	// The system calls of a check by listing, and of its measurement, so that tests can play a client.
@@ -39,7 +39,7 @@ type osMount struct {
 func describeMount(key mountKey, forced ClaimCheck, mountinfo string) *osMount {
 	m := &osMount{
 		key: key, forced: forced, mountinfo: mountinfo,
-		openat: unix.Openat, statx: unix.Statx, fadvise: unix.Fadvise,
+		openat: unix.Openat, Statx: unix.Statx, fadvise: unix.Fadvise,
 		cachestat: unix.Cachestat, getdents: unix.Getdents, getrusage: unix.Getrusage,
 	}
 	if text, err := os.ReadFile(mountinfo); err == nil {

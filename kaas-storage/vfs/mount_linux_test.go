@@ -46,7 +46,7 @@ func recordFlags(dir Dir) (opens, stats *[]int) {
 		*opens = append(*opens, flags)
 		return unix.Openat(fd, path, flags, mode)
 	}
-	mount.statx = func(fd int, path string, flags, mask int, stat *unix.Statx_t) error {
+	mount.Statx = func(fd int, path string, flags, mask int, stat *unix.Statx_t) error {
 		*stats = append(*stats, flags)
 		return unix.Statx(fd, path, flags, mask, stat)
 	}

@@ -108,10 +108,10 @@ func TestForcedCheckIsUnsafeOnlyIfWeaker(t *testing.T) {
 // recordedCalls is a claim that is linked.
 type recordedCalls []string
 
-func (r *recordedCalls) setattr() error  { *r = append(*r, "setattr"); return nil }
-func (r *recordedCalls) setxattr() error { *r = append(*r, "setxattr"); return nil }
+func (r *recordedCalls) Setattr() error  { *r = append(*r, "setattr"); return nil }
+func (r *recordedCalls) Setxattr() error { *r = append(*r, "setxattr"); return nil }
 
-func (r *recordedCalls) statx() (uint32, error) {
+func (r *recordedCalls) Statx() (uint32, error) {
 	*r = append(*r, "statx")
 	return 2, nil
 }
@@ -124,7 +124,7 @@ func TestCallsOfACheck(t *testing.T) {
 		{}: "setattr setxattr statx",
 	} {
 		var calls recordedCalls
-		if err := mount.NeededCheck().run(&calls, "claim"); err != nil || strings.Join(calls, " ") != want {
+		if err := mount.NeededCheck().Run(&calls, "claim"); err != nil || strings.Join(calls, " ") != want {
 			t.Errorf("%+v: %v, %v; want %s", mount, calls, err, want)
 		}
 	}

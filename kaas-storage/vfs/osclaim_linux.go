@@ -26,7 +26,7 @@ type forcedStat struct {
 func newForcedStat(mount *osMount) *forcedStat {
 	f := new(forcedStat)
 	f.call = func(fd int) error {
-		return mount.statx(fd, "", unix.AT_EMPTY_PATH|unix.AT_STATX_FORCE_SYNC|unix.AT_SYMLINK_NOFOLLOW, unix.STATX_BASIC_STATS, &f.stat)
+		return mount.Statx(fd, "", unix.AT_EMPTY_PATH|unix.AT_STATX_FORCE_SYNC|unix.AT_SYMLINK_NOFOLLOW, unix.STATX_BASIC_STATS, &f.stat)
 	}
 	return f
 }
@@ -42,20 +42,20 @@ func (c *osClaim) Check() error {
 	if check == CheckStatx && mount.trust != nil && !mount.trust.statxSuffices() {
 		return c.checkByListing()
 	}
-	return check.run(c, c.handle.path)
+	return check.Run(c, c.handle.path)
 }
 
 // checkByListing is CheckStatx on an NFS client that may hold a directory delegation. Both reads must
 // pass: the statx may be cached, and a server that never delegates may list a removed directory.
 func (c *osClaim) checkByListing() error {
 	earlier := c.listings.begun.Load()
-	if err := CheckStatx.run(c, c.handle.path); err != nil {
+	if err := CheckStatx.Run(c, c.handle.path); err != nil {
 		return err
 	}
 	err := c.listings.confirm(c.handle, earlier)
 	inconclusive := errors.Is(err, errInconclusive)
 	if inconclusive {
-		err = CheckSetattr.run(c, c.handle.path)
+		err = CheckSetattr.Run(c, c.handle.path)
 	}
 	if err == nil { // a claim that is gone or closed says nothing about the mount
 		c.handle.mount.trust.neededSetattr.Store(inconclusive)
@@ -63,7 +63,7 @@ func (c *osClaim) checkByListing() error {
 	return err
 }
 
-func (c *osClaim) statx() (links uint32, err error) {
+func (c *osClaim) Statx() (links uint32, err error) {
 	forced := c.spare.Swap(nil)
 	if forced == nil {
 		forced = newForcedStat(c.handle.mount)
@@ -74,8 +74,8 @@ func (c *osClaim) statx() (links uint32, err error) {
 	return links, err
 }
 
-// setattr sets both times to the present, which needs write permission but not ownership.
-func (c *osClaim) setattr() error {
+// Setattr sets both times to the present, which needs write permission but not ownership.
+func (c *osClaim) Setattr() error {
 	return c.handle.use("check (setattr)", "", func(fd int) error {
 		return unix.UtimesNanoAt(fd, ".", nil, 0)
 	})
@@ -85,7 +85,7 @@ func (c *osClaim) setattr() error {
 const absentAttribute = "user.kaas.check"
 
 // setxattr opens the claim for the call, because an O_PATH handle does not take it.
-func (c *osClaim) setxattr() error {
+func (c *osClaim) Setxattr() error {
 	return c.handle.use("check (setxattr)", "", func(fd int) error {
 		opened, err := c.handle.mount.open(fd, ".", unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 		if err != nil {

@@ -10,6 +10,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // crashWithBoundSlots runs a broker until its slots use a journal in clusterDir, and ends it so that
@@ -18,7 +19,7 @@ func crashWithBoundSlots(t *testing.T, o broker.Options, clusterDir string) {
 	t.Helper()
 	var crashed atomic.Bool
 	o.WrapFS = func(inner vfs.FS) vfs.FS {
-		return vfs.NewFault(inner, func(op vfs.Op) error {
+		return faultfs.NewFault(inner, func(op vfs.Op) error {
 			if crashed.Load() && op.Kind < vfs.OpCloseDir && !op.After {
 				return syscall.EIO
 			}

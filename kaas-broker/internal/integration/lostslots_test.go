@@ -14,6 +14,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // failingSlots makes every twentieth sync of the coordinator's slots fail once it is enabled: the
@@ -40,7 +41,7 @@ func (f *failingSlots) hook(op vfs.Op) error {
 func TestTransactionsOutliveLostSlots(t *testing.T) {
 	t.Parallel()
 	disk := &failingSlots{}
-	b := open(t, broker.Options{WrapFS: func(fs vfs.FS) vfs.FS { return vfs.NewFault(fs, disk.hook) }})
+	b := open(t, broker.Options{WrapFS: func(fs vfs.FS) vfs.FS { return faultfs.NewFault(fs, disk.hook) }})
 	serve(t, b)
 	for _, topic := range []string{"events", "results"} {
 		if err := b.CreateTopic(within(t), topic, 1, nil); err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // mountedAs is a file system in memory that passes for a mount.
@@ -102,8 +103,8 @@ func TestUnsafeVolumeIsNotUsed(t *testing.T) {
 }
 
 func TestOverrideCoversAFailedProbe(t *testing.T) {
-	client := vfs.NewStale(vfs.NewMem(16<<20), vfs.CheckStatx)
-	client.Set(vfs.Trash)
+	client := faultfs.NewStale(vfs.NewMem(16<<20), vfs.CheckStatx)
+	client.Set(faultfs.Trash)
 	if _, err := broker.Open(t.Context(), broker.Options{Config: storageConfig(t), Memory: client}); !errors.Is(err, storage.ErrNotFencing) {
 		t.Errorf("without the override: %v", err)
 	}

@@ -16,6 +16,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // Whatever is in the way, Open leaves nothing behind: no port, no file, no goroutine.
@@ -74,10 +75,10 @@ func TestOpenFailsAtEachFileOperation(t *testing.T) {
 	check := leakCheck(t)
 	for n := 1; ; n++ {
 		memory := vfs.NewMem(16 << 20)
-		broken := vfs.FailNth(n, nil, errBroken)
+		broken := faultfs.FailNth(n, nil, errBroken)
 		options := broker.Options{
 			Config: load(t, "--health-addr", "off"), Memory: memory,
-			WrapFS: func(fs vfs.FS) vfs.FS { return vfs.NewFault(fs, broken) },
+			WrapFS: func(fs vfs.FS) vfs.FS { return faultfs.NewFault(fs, broken) },
 		}
 		b, failure := broker.Open(t.Context(), options)
 		if failure == nil {
@@ -105,7 +106,7 @@ func TestDirectoryOfAnotherUser(t *testing.T) {
 	_, err := broker.Open(t.Context(), broker.Options{
 		Config: load(t, "--health-addr", "off", "--data-dir", directory),
 		WrapFS: func(inner vfs.FS) vfs.FS {
-			return vfs.NewFault(inner, func(op vfs.Op) error {
+			return faultfs.NewFault(inner, func(op vfs.Op) error {
 				if op.Kind == vfs.OpMkdir {
 					return fs.ErrPermission
 				}
@@ -124,7 +125,7 @@ func TestSlowStartIsReported(t *testing.T) {
 		log := make(logLines, 100)
 		slow := sync.OnceFunc(func() { time.Sleep(time.Minute) })
 		open(t, broker.Options{Logger: zerolog.New(log), WrapFS: func(inner vfs.FS) vfs.FS {
-			return vfs.NewFault(inner, func(vfs.Op) error { slow(); return nil })
+			return faultfs.NewFault(inner, func(vfs.Op) error { slow(); return nil })
 		}})
 		if line := <-log; !strings.Contains(line, "the file system has not answered yet") {
 			t.Errorf("logged %s", line)

@@ -21,6 +21,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // snapshots returns a cluster's volumes at two times.
@@ -34,7 +35,7 @@ func snapshots(t *testing.T) (early, late site) {
 	o.WrapDelivery = func(d coordinator.Delivery) coordinator.Delivery { return undelivered{d, "decided"} }
 	var crashed atomic.Bool
 	o.WrapFS = func(inner vfs.FS) vfs.FS {
-		return vfs.NewFault(inner, func(op vfs.Op) error {
+		return faultfs.NewFault(inner, func(op vfs.Op) error {
 			if crashed.Load() && op.Kind != vfs.OpCloseDir && op.Kind != vfs.OpCloseClaim && op.Kind != vfs.OpCloseFile {
 				return syscall.EIO
 			}

@@ -11,24 +11,25 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // No upload follows the change, so neither the backup nor the store knows of it.
 func TestRepairSuspendsOutdatedRetention(t *testing.T) {
 	testtier.Change(t)
 	runDrill(t, func(d *drill) {
-		volume := vfs.NewCrash(0)
+		volume := faultfs.NewCrash(0)
 		b := d.start(volume, d.store)
 		b.create("t", 1)
 		b.set("t", "retention.ms", "600000")
 		b.tier("t", 0, "a")
-		backup := volume.PowerCut(vfs.SurviveAll)
+		backup := volume.PowerCut(faultfs.SurviveAll)
 		b.set("t", "retention.ms", "-1")
 		b.stop()
 		time.Sleep(time.Hour)
 
 		for _, mode := range []repair.RemoteMode{repair.Adopt, repair.Recover} {
-			restored := backup.PowerCut(vfs.SurviveAll)
+			restored := backup.PowerCut(faultfs.SurviveAll)
 			d.mustRepair(restored, mode, "retention.ms was 600000")
 			b = d.start(restored, d.store)
 			time.Sleep(3 * time.Minute)
@@ -40,11 +41,11 @@ func TestRepairSuspendsOutdatedRetention(t *testing.T) {
 
 func TestRepairRecoversWhatACopyHasExpired(t *testing.T) {
 	runDrill(t, func(d *drill) {
-		volume := vfs.NewCrash(0)
+		volume := faultfs.NewCrash(0)
 		b := d.start(volume, d.store)
 		must.Succeed(d.T, b.broker.CreateTopic(d.Context(), "t", 1, map[string]string{"retention.ms": "60000", "local.retention.ms": "1000"}))
 		b.write("t", 0, "a")
-		backup := volume.PowerCut(vfs.SurviveAll)
+		backup := volume.PowerCut(faultfs.SurviveAll)
 		b.set("t", "retention.ms", "-1")
 		b.set("t", "remote.storage.enable", "true")
 		b.tier("t", 0, "b")
@@ -62,12 +63,12 @@ func TestRepairRecoversWhatACopyHasExpired(t *testing.T) {
 // A copy that starts without a repair gets the same leader epoch as its restarted original.
 func TestRepairKeepsTheRecordsOfAnUnrepairedCopy(t *testing.T) {
 	runDrill(t, func(d *drill) {
-		volume := vfs.NewCrash(0)
+		volume := faultfs.NewCrash(0)
 		b := d.start(volume, d.store)
 		b.create("t", 1)
 		b.tier("t", 0, "a")
 		b.stop()
-		backup := volume.PowerCut(vfs.SurviveAll)
+		backup := volume.PowerCut(faultfs.SurviveAll)
 		b = d.start(volume, d.store)
 		b.write("t", 0, "b")
 		b.tier("t", 0, "c")
@@ -85,7 +86,7 @@ func TestRepairKeepsTheRecordsOfAnUnrepairedCopy(t *testing.T) {
 // unreadableOnce fails reads of the records of topic t, from its first takeover until the next manifest.
 func unreadableOnce(volume vfs.FS) vfs.FS {
 	var manifests atomic.Int32
-	return vfs.NewFault(volume, func(op vfs.Op) error {
+	return faultfs.NewFault(volume, func(op vfs.Op) error {
 		switch {
 		case op.After || !strings.HasPrefix(op.Path, "t/"):
 		case op.Kind == vfs.OpRename && strings.Contains(op.NewName, "manifest"):
@@ -100,13 +101,13 @@ func unreadableOnce(volume vfs.FS) vfs.FS {
 // The store has no batch left to compare with that of the copy.
 func TestRepairSavesRecordsBelowTheRemoteLogStart(t *testing.T) {
 	runDrill(t, func(d *drill) {
-		volume := vfs.NewCrash(0)
+		volume := faultfs.NewCrash(0)
 		b := d.start(volume, d.store)
 		b.create("t", 1)
 		b.tier("t", 0, "a")
 		b.write("t", 0, "b")
 		b.stop()
-		backup, written := volume.PowerCut(vfs.SurviveAll), volume.PowerCut(vfs.SurviveAll)
+		backup, written := volume.PowerCut(faultfs.SurviveAll), volume.PowerCut(faultfs.SurviveAll)
 		b = d.start(volume, d.store)
 		b.tier("t", 0, "c")
 		b.deleteRecords("t", 3)

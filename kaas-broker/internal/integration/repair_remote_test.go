@@ -20,12 +20,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestCopyOfAVolumeLeavesTheStoreUnchanged(t *testing.T) {
 	testtier.Change(t)
 	runDrill(t, func(d *drill) {
-		volume := vfs.NewCrash(0)
+		volume := faultfs.NewCrash(0)
 		original := d.start(volume, d.store)
 		original.create("orders", 1)
 		original.create("deleted", 1)
@@ -54,12 +55,12 @@ func TestCopyOfAVolumeLeavesTheStoreUnchanged(t *testing.T) {
 					return nil
 				})
 				<-paused
-				copies = append(copies, d.start(volume.PowerCut(vfs.SurviveAll), guarded))
+				copies = append(copies, d.start(volume.PowerCut(faultfs.SurviveAll), guarded))
 				copies[len(copies)-1].deleteRecords("orders", 1)
 			}
 		}
 
-		refused, released, wrong := volume.PowerCut(vfs.SurviveAll), volume.PowerCut(vfs.SurviveAll), remote.NewFS(vfs.NewMem(0))
+		refused, released, wrong := volume.PowerCut(faultfs.SurviveAll), volume.PowerCut(faultfs.SurviveAll), remote.NewFS(vfs.NewMem(0))
 		if _, err := d.repair(refused, guarded, ""); err == nil || !strings.Contains(err.Error(), "--release-remote") {
 			d.Errorf("without a flag: %v", err)
 		}
@@ -89,11 +90,11 @@ func TestCopyOfAVolumeLeavesTheStoreUnchanged(t *testing.T) {
 func TestCopyOfAVolumeStaysRefusedWhileTheOriginalIsDown(t *testing.T) {
 	testtier.Change(t)
 	runDrill(t, func(d *drill) {
-		volume := vfs.NewCrash(0)
+		volume := faultfs.NewCrash(0)
 		original := d.start(volume, d.store)
 		original.create("orders", 1)
 		original.tier("orders", 0, "a")
-		copied, before := volume.PowerCut(vfs.SurviveAll), d.segments()
+		copied, before := volume.PowerCut(faultfs.SurviveAll), d.segments()
 		second := d.start(copied, d.store)
 		second.deleteRecords("orders", 1)
 		time.Sleep(3 * time.Minute)
@@ -118,7 +119,7 @@ func TestCopyOfAVolumeStaysRefusedWhileTheOriginalIsDown(t *testing.T) {
 func TestRepairWithAWrongURLLosesNothing(t *testing.T) {
 	testtier.Change(t)
 	runDrill(t, func(d *drill) {
-		volume, wrong := vfs.NewCrash(0), remote.NewFS(vfs.NewMem(0))
+		volume, wrong := faultfs.NewCrash(0), remote.NewFS(vfs.NewMem(0))
 		b := d.start(volume, d.store)
 		b.create("orders", 1)
 		b.tier("orders", 0, "a")
@@ -148,7 +149,7 @@ func TestRepairRecoversALostVolume(t *testing.T) {
 		must.Succeed(d.T, source.broker.CreateTopic(d.Context(), "mirrored", 1, nil))
 		source.write("mirrored", 0, "m0")
 
-		volume := vfs.NewCrash(0)
+		volume := faultfs.NewCrash(0)
 		b := d.start(volume, d.store)
 		response, err := adminapi.MirrorChangeRequest("old", map[string]string{
 			adminapi.KeyCreate: "true", adminapi.KeySource: "bootstrap.servers=10.9.0.1:9092\n",
@@ -160,7 +161,7 @@ func TestRepairRecoversALostVolume(t *testing.T) {
 		b.set("mirrored", "remote.storage.enable", "true")
 		b.set("mirrored", "local.retention.ms", "1000")
 		b.write("orders", 0, "b")
-		backup := volume.PowerCut(vfs.SurviveAll)
+		backup := volume.PowerCut(faultfs.SurviveAll)
 
 		producer := newClient(d.T, b.broker, b.dial, kgo.TransactionalID("t"))
 		must.Succeed(d.T, producer.BeginTransaction())
@@ -180,9 +181,9 @@ func TestRepairRecoversALostVolume(t *testing.T) {
 		b.stop()
 		before := d.segments()
 
-		blank := vfs.NewCrash(0)
+		blank := faultfs.NewCrash(0)
 		d.start(blank, d.store).stop()
-		for _, onto := range []*vfs.Crash{blank, backup} {
+		for _, onto := range []*faultfs.Crash{blank, backup} {
 			d.mustRepair(onto, repair.Recover, "orders-0: recovered offsets 0 to 4", "mirrored-0: recovered offsets 0 to 1",
 				"another topic has its name", "retention.ms was 86400000")
 			b = d.start(onto, d.store)
@@ -209,7 +210,7 @@ func TestRepairOfALostVolumeNamesTheNextStep(t *testing.T) {
 		b.create("t", 2)
 		b.tier("t", 0, "a")
 		b.stop()
-		blank := vfs.NewCrash(0)
+		blank := faultfs.NewCrash(0)
 		b = d.start(blank, d.store)
 		b.create("t", 1)
 		b.stop()
@@ -231,15 +232,15 @@ func TestRepairOfALostVolumeNamesTheNextStep(t *testing.T) {
 }
 
 // backedUp leaves the segments a to d in the store. The backup has a and b remote, and c local.
-func (d *drill) backedUp(later func(*drilled)) *vfs.Crash {
-	volume := vfs.NewCrash(0)
+func (d *drill) backedUp(later func(*drilled)) *faultfs.Crash {
+	volume := faultfs.NewCrash(0)
 	b := d.start(volume, d.store)
 	defer b.stop()
 	b.create("t", 1)
 	b.tier("t", 0, "a")
 	b.tier("t", 0, "b")
 	b.write("t", 0, "c")
-	backup := volume.PowerCut(vfs.SurviveAll)
+	backup := volume.PowerCut(faultfs.SurviveAll)
 	b.awaitTiered("t", 0)
 	later(b)
 	b.tier("t", 0, "d")
@@ -268,11 +269,11 @@ func TestRepairAdoptsWithoutDeletingLaterRecords(t *testing.T) {
 func TestRepairOfTheWrongSnapshotFirstDeletesNothing(t *testing.T) {
 	testtier.Change(t)
 	runDrill(t, func(d *drill) {
-		volume := vfs.NewCrash(0)
+		volume := faultfs.NewCrash(0)
 		b := d.start(volume, d.store)
 		b.create("t", 1)
 		b.write("t", 0, "a")
-		early := volume.PowerCut(vfs.SurviveAll)
+		early := volume.PowerCut(faultfs.SurviveAll)
 		b.awaitTiered("t", 0)
 		b.tier("t", 0, "b")
 		b.stop()
@@ -300,7 +301,7 @@ func TestRepairKeepsRecordsThatOnlyTheVolumeHas(t *testing.T) {
 	testtier.Change(t)
 	runDrill(t, func(d *drill) {
 		backup := d.backedUp(func(b *drilled) { b.write("t", 0, "more") })
-		written := backup.PowerCut(vfs.SurviveAll)
+		written := backup.PowerCut(faultfs.SurviveAll)
 		d.mustRepair(written, repair.Release)
 		b := d.start(written, d.store)
 		b.write("t", 0, "x")
@@ -324,12 +325,12 @@ func TestRepairRecoversAfterAPowerCutAtAnyRename(t *testing.T) {
 			b.tier("new", 0, "n")
 		})
 		var mutex sync.Mutex
-		var images []*vfs.Crash
-		d.mustRepair(vfs.NewFault(backup, func(op vfs.Op) error {
+		var images []*faultfs.Crash
+		d.mustRepair(faultfs.NewFault(backup, func(op vfs.Op) error {
 			if op.Kind == vfs.OpRename && op.After && !strings.Contains(op.Path, "coordinator") {
 				mutex.Lock()
 				defer mutex.Unlock()
-				images = append(images, backup.PowerCut(vfs.SurviveSeeded(uint64(len(images)))))
+				images = append(images, backup.PowerCut(faultfs.SurviveSeeded(uint64(len(images)))))
 			}
 			return nil
 		}), repair.Recover)

@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // A broker is ready when its partitions are, not before it has looked at them, and no longer once
@@ -69,7 +70,7 @@ func TestFailedPartitionIsReportedAndReady(t *testing.T) {
 	var broken atomic.Bool
 	broken.Store(true)
 	after := open(t, broker.Options{Memory: memory, WrapFS: func(fs vfs.FS) vfs.FS {
-		return vfs.NewFault(fs, func(op vfs.Op) error {
+		return faultfs.NewFault(fs, func(op vfs.Op) error {
 			if broken.Load() && op.Kind == vfs.OpMkdir && strings.HasSuffix(op.Path, "/1") {
 				return errBroken
 			}
@@ -105,7 +106,7 @@ func TestBrokerThatOpensNothingIsNotReady(t *testing.T) {
 		t.Fatal(err)
 	}
 	after := open(t, broker.Options{Memory: memory, WrapFS: func(fs vfs.FS) vfs.FS {
-		return vfs.NewFault(fs, func(op vfs.Op) error {
+		return faultfs.NewFault(fs, func(op vfs.Op) error {
 			if op.Kind == vfs.OpMkdir && unicode.IsDigit(rune(op.Path[len(op.Path)-1])) { // the claim of a partition or slot
 				return errBroken
 			}

@@ -9,6 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func (d *drill) startDelayed(volume vfs.FS) *drilled {
@@ -18,13 +19,13 @@ func (d *drill) startDelayed(volume vfs.FS) *drilled {
 func TestBackupOutlivesTheDeletionOfRemoteRecords(t *testing.T) {
 	testtier.Change(t)
 	runDrill(t, func(d *drill) {
-		volume := vfs.NewCrash(0)
+		volume := faultfs.NewCrash(0)
 		b := d.startDelayed(volume)
 		for _, topic := range []string{"deleted", "trimmed"} {
 			b.create(topic, 1)
 			b.tier(topic, 0, "a")
 		}
-		backup := volume.PowerCut(vfs.SurviveAll)
+		backup := volume.PowerCut(faultfs.SurviveAll)
 		b.deleteRecords("trimmed", 1)
 		b.tier("trimmed", 0, "b")
 		b.create("later", 1)
@@ -36,7 +37,7 @@ func TestBackupOutlivesTheDeletionOfRemoteRecords(t *testing.T) {
 		b.stop()
 		d.expect("the store", d.segments(), before)
 
-		adopted := backup.PowerCut(vfs.SurviveAll)
+		adopted := backup.PowerCut(faultfs.SurviveAll)
 		d.mustRepair(adopted, repair.Adopt, "topic later: with id")
 		b = d.startDelayed(adopted)
 		d.expect("after an adoption", b.read("deleted", "trimmed"), []string{"deleted-0@0 a", "trimmed-0@0 a"})
@@ -77,7 +78,7 @@ func TestRepairAdvisesNoDeletionOfReadableRecords(t *testing.T) {
 // A drill does not own the store, so it cannot upload the records again.
 func TestDrillServesLocalRecordsWhoseObjectsAreGone(t *testing.T) {
 	runDrill(t, func(d *drill) {
-		volume := vfs.NewCrash(0)
+		volume := faultfs.NewCrash(0)
 		b := d.start(volume, d.store)
 		must.Succeed(d.T, b.broker.CreateTopic(d.Context(), "t", 1, map[string]string{"remote.storage.enable": "true", "segment.ms": "1000"}))
 		b.write("t", 0, "a")

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
@@ -81,7 +82,7 @@ func (m *Mount) Delay(d time.Duration) Fault {
 // Slow resembles an overloaded file server: a sync takes up to d longer, and other calls less.
 func (m *Mount) Slow(d time.Duration) Fault { return m.slow.toggle(d) }
 
-func (m *Mount) open() vfs.FS { return vfs.NewFault(m.files, m.call) }
+func (m *Mount) open() vfs.FS { return faultfs.NewFault(m.files, m.call) }
 
 // call runs before and after each call of the file system.
 func (m *Mount) call(op vfs.Op) (err error) {

@@ -9,6 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // takeoverCalls is what it takes to open a log with so many remote segments.
@@ -57,7 +58,7 @@ func countTakeover(ctx context.Context, records int, tiered bool) (takeoverCalls
 	}
 	var files atomic.Int64
 	store.calls.Store(0)
-	log, err = storage.OpenLog(ctx, vfs.NewFault(disk, func(op vfs.Op) error {
+	log, err = storage.OpenLog(ctx, faultfs.NewFault(disk, func(op vfs.Op) error {
 		if op.After {
 			files.Add(1)
 		}

@@ -25,6 +25,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 const (
@@ -47,7 +48,7 @@ func withBackup(t *testing.T) func(name string, play func(*operator)) {
 	var now, backup image
 	synctest.Test(t, func(t *testing.T) {
 		defer time.Sleep(time.Minute)
-		disks := map[string]*vfs.Crash{dataVolume: vfs.NewCrash(0), bulkVolume: vfs.NewCrash(0)}
+		disks := map[string]*faultfs.Crash{dataVolume: faultfs.NewCrash(0), bulkVolume: faultfs.NewCrash(0)}
 		on := volumes{dataVolume: disks[dataVolume], bulkVolume: disks[bulkVolume]}
 		for range 2 { // so that a new coordinator partition has a lower epoch than the assignment
 			r, err := start(on, &warnings{})
@@ -60,7 +61,7 @@ func withBackup(t *testing.T) func(name string, play func(*operator)) {
 		w.createTopic(orders, map[string]string{"retention.ms": oldRetention})
 		must.Succeed(t, r.alter(kmsg.ConfigResourceTypeBroker, "", "log.retention.ms", new(oldRetention)))
 		time.Sleep(2 * time.Second)
-		backup = survivors(t, disks, vfs.SurviveAll)
+		backup = survivors(t, disks, faultfs.SurviveAll)
 		must.Succeed(t, r.alter(kmsg.ConfigResourceTypeBroker, "", "log.retention.ms", nil))
 		must.Succeed(t, r.alter(kmsg.ConfigResourceTypeTopic, orders, "retention.ms", new("-1")))
 		w.createTopic(clicks, nil)
@@ -161,7 +162,7 @@ func (o *operator) repair(message string, arguments ...string) (report string, e
 	code := cli.Run(slices.Concat(line, arguments, []string{"--data-dir", "/data", "--override", "kaas.storage.reserve.bytes=8192"}), cli.Process{
 		Stdout: &stdout, Stderr: &stderr, Context: o.Context(),
 		ActAsBroker: func(*config.Config) (zerolog.Logger, error) { return zerolog.Nop(), nil },
-		OpenFS:      testcluster.Machine{"/data": vfs.NewFault(on[dataVolume], o.hook), "/bulk": on[bulkVolume]}.OpenFS,
+		OpenFS:      testcluster.Machine{"/data": faultfs.NewFault(on[dataVolume], o.hook), "/bulk": on[bulkVolume]}.OpenFS,
 	})
 	if report = stdout.String(); code != 0 {
 		err = errors.New(stderr.String())

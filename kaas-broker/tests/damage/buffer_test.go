@@ -8,7 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // segmentBytes counts what the segments of a topic hold.
@@ -33,7 +33,7 @@ func TestKillDiscardsOnlyBufferedRecordsFromSegments(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				defer time.Sleep(time.Minute)
-				disks := map[string]*vfs.Crash{dataVolume: vfs.NewCrash(0), bulkVolume: vfs.NewCrash(0)}
+				disks := map[string]*faultfs.Crash{dataVolume: faultfs.NewCrash(0), bulkVolume: faultfs.NewCrash(0)}
 				r, err := start(volumes{dataVolume: disks[dataVolume], bulkVolume: disks[bulkVolume]}, &warnings{},
 					slices.Concat(c.settings, []string{"kaas.commit.interval.ms=1"})...)
 				must.Succeed(t, err)
@@ -45,7 +45,7 @@ func TestKillDiscardsOnlyBufferedRecordsFromSegments(t *testing.T) {
 				sender.acks = c.acks
 				_, err = w.produce(clicks, sender, "key", recordSize)
 				must.Succeed(t, err)
-				if size := survivors(t, disks, vfs.SurviveAll).segmentBytes(clicks); (size < recordSize) != c.buffered {
+				if size := survivors(t, disks, faultfs.SurviveAll).segmentBytes(clicks); (size < recordSize) != c.buffered {
 					t.Errorf("the segment has %d bytes", size)
 				}
 			})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // image is the content of all volumes by path, which begins with the volume's name. Directories are
@@ -29,7 +30,7 @@ func (i image) children(dir string) (found []string) {
 }
 
 // survivors returns what is left of the volumes if the unsynced changes that survive says are kept.
-func survivors(t *testing.T, from map[string]*vfs.Crash, survive vfs.Choice) image {
+func survivors(t *testing.T, from map[string]*faultfs.Crash, survive faultfs.Choice) image {
 	return capture(t, volumes{dataVolume: from[dataVolume].PowerCut(survive), bulkVolume: from[bulkVolume].PowerCut(survive)})
 }
 

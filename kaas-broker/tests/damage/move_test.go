@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // Until the controller has recorded a move, only an empty directory in the source points to the
@@ -50,7 +51,7 @@ func TestCopyWithoutThePointerOfAMove(t *testing.T) {
 }
 
 func killDuringAMove(t *testing.T) (killed image, acknowledged []string) {
-	disks := map[string]*vfs.Crash{dataVolume: vfs.NewCrash(0), bulkVolume: vfs.NewCrash(0)}
+	disks := map[string]*faultfs.Crash{dataVolume: faultfs.NewCrash(0), bulkVolume: faultfs.NewCrash(0)}
 	var moved atomic.Bool
 	release := make(chan struct{})
 	holdAssignment := func(op vfs.Op) error {
@@ -61,7 +62,7 @@ func killDuringAMove(t *testing.T) (killed image, acknowledged []string) {
 		}
 		return nil
 	}
-	r, err := start(volumes{dataVolume: vfs.NewFault(disks[dataVolume], holdAssignment), bulkVolume: disks[bulkVolume]}, &warnings{})
+	r, err := start(volumes{dataVolume: faultfs.NewFault(disks[dataVolume], holdAssignment), bulkVolume: disks[bulkVolume]}, &warnings{})
 	must.Succeed(t, err)
 	defer r.stop()
 	defer close(release)
@@ -77,7 +78,7 @@ func killDuringAMove(t *testing.T) (killed image, acknowledged []string) {
 	time.Sleep(lastSecond)
 	acknowledged, err = r.records(uploads, readUncommitted, 1<<20)
 	must.Succeed(t, err)
-	return survivors(t, disks, vfs.SurviveAll), acknowledged
+	return survivors(t, disks, faultfs.SurviveAll), acknowledged
 }
 
 func repairVolumes(t *testing.T, i image, choices repair.Choices) image {

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // The topics, each with one partition.
@@ -62,7 +62,7 @@ type workload struct {
 // populate runs two brokers in turn, so that logs have state both in their manifests and behind them.
 func populate(t *testing.T, seed uint64) *history {
 	w := &workload{t: t, history: &history{images: map[string]image{}, earlier: map[string]image{}}}
-	disks := map[string]*vfs.Crash{dataVolume: vfs.NewCrash(0), bulkVolume: vfs.NewCrash(0)}
+	disks := map[string]*faultfs.Crash{dataVolume: faultfs.NewCrash(0), bulkVolume: faultfs.NewCrash(0)}
 	log := &warnings{}
 	run := func(work func(), overrides ...string) {
 		var err error
@@ -72,21 +72,21 @@ func populate(t *testing.T, seed uint64) *history {
 		work()
 	}
 	run(w.first, "log.cleaner.backoff.ms=500")
-	w.earlier[copyBeforeRestart] = survivors(t, disks, vfs.SurviveAll)
+	w.earlier[copyBeforeRestart] = survivors(t, disks, faultfs.SurviveAll)
 	run(func() {
 		w.write(orders, 1, recordSize)
 		w.write(uploads, 1, directSize)
-		w.earlier[olderCopy] = survivors(t, disks, vfs.SurviveAll)
+		w.earlier[olderCopy] = survivors(t, disks, faultfs.SurviveAll)
 		w.second()
 		time.Sleep(lastSecond)
 		w.acknowledged = w.read()
-		w.images[kill] = survivors(t, disks, vfs.SurviveAll)
-		w.images[powerCut] = survivors(t, disks, vfs.SurviveNone)
+		w.images[kill] = survivors(t, disks, faultfs.SurviveAll)
+		w.images[powerCut] = survivors(t, disks, faultfs.SurviveNone)
 		if seed%2 == 0 {
-			w.images[powerCut] = survivors(t, disks, vfs.SurviveSeeded(seed))
+			w.images[powerCut] = survivors(t, disks, faultfs.SurviveSeeded(seed))
 		}
 	}, "kaas.commit.interval.ms=1") // journals commits that do not overlap, too
-	w.images[cleanStop], w.ended = survivors(t, disks, vfs.SurviveAll), time.Now()
+	w.images[cleanStop], w.ended = survivors(t, disks, faultfs.SurviveAll), time.Now()
 	return w.history
 }
 

@@ -8,6 +8,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // A file server that does not answer holds up records, and no metric.
@@ -24,7 +25,7 @@ func TestMetricsOutliveAFileServerThatHangs(t *testing.T) {
 		}
 		return nil
 	}
-	m := start(t, broker.Options{WrapFS: func(fs vfs.FS) vfs.FS { return vfs.NewFault(fs, hook) }}, "--data-dir", t.TempDir())
+	m := start(t, broker.Options{WrapFS: func(fs vfs.FS) vfs.FS { return faultfs.NewFault(fs, hook) }}, "--data-dir", t.TempDir())
 	defer close(answer) // before clients say goodbye
 	use(m)
 	before := m.collect()

@@ -8,6 +8,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/internal/claimed"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestWriteAfterErrors(t *testing.T) {
@@ -31,7 +32,7 @@ func TestWriteAfterErrors(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var failing []vfs.Op
 			files := 0
-			dir, err := vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+			dir, err := faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 				if len(failing) > 0 && op.Kind == failing[0].Kind && op.After == failing[0].After {
 					failing = failing[1:]
 					return syscall.ESTALE

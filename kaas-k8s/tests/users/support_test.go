@@ -29,6 +29,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/users"
 	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 const namespace = "kafka"
@@ -84,7 +85,7 @@ func inCluster(t *testing.T, test func(c *cluster), with ...func(*users.Options)
 				followInTurns(ctx, &o, switchableTerm{term, &c.unenforced}, pauses, resumes)
 			},
 			WrapFS: func(inner vfs.FS) vfs.FS {
-				return vfs.NewFault(inner, func(op vfs.Op) error {
+				return faultfs.NewFault(inner, func(op vfs.Op) error {
 					if c.readOnly.Load() && op.Kind.Mutating() && strings.Contains(op.Name, "users.") {
 						return syscall.EROFS
 					}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // A sync that overtakes a call does not cover its name, so the directory must stay open for the next.
@@ -18,7 +19,7 @@ func TestNameIsUnsyncedAfterASyncDuringItsCall(t *testing.T) {
 		},
 	} {
 		var d *Dir
-		opened, err := vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+		opened, err := faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 			if d != nil && op.Kind == kind && !op.After {
 				return d.Sync()
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 const defaultBuffer = 32 << 20
@@ -26,7 +27,7 @@ func TestJournalThatLosesItsEndAfterAKill(t *testing.T) {
 		b.produce(other, -1, 20)
 		b.produce(other, -1, 20)
 		ends := map[string]int64{"p": p.Offsets().LogEnd, "other": other.Offsets().LogEnd}
-		image := b.stop(vfs.SurviveAll)
+		image := b.stop(faultfs.SurviveAll)
 		files := find(t, image, storage.JournalDir, ".journal")
 		if len(files) != 2 {
 			t.Fatalf("the journal has the files %q", files)
@@ -34,7 +35,7 @@ func TestJournalThatLosesItsEndAfterAKill(t *testing.T) {
 		for _, name := range files {
 			for position, partition := range entryPositions(t, image, name) {
 				for _, zeros := range []int{0, 20 << 10} {
-					disk := image.PowerCut(vfs.SurviveAll)
+					disk := image.PowerCut(faultfs.SurviveAll)
 					rewrite(t, disk, name, func(data []byte) []byte { return append(data[:position], make([]byte, zeros)...) })
 					after := newBroker(t, disk, true)
 					verified := after.verify(partition)
@@ -73,7 +74,7 @@ func TestOrphanedLengthsFileIsSwept(t *testing.T) {
 		b.create("idle")
 		b.produce(p, -1, 20)
 		must.Succeed(t, p.Unbind(t.Context()))
-		disk := b.stop(vfs.SurviveAll)
+		disk := b.stop(faultfs.SurviveAll)
 		for _, dir := range find(t, disk, storage.JournalDir, "/") {
 			if !strings.HasSuffix(dir, "/open/") {
 				remove(t, disk, dir)

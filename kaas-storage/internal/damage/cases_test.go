@@ -16,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func inBubble(t *testing.T, name string, test func(*testing.T)) {
@@ -48,12 +49,12 @@ func TestEveryWrongBitInATailStopsTheTakeover(t *testing.T) {
 		for range 12 {
 			b.produce(p, -1, 30)
 		}
-		image := b.stop(vfs.SurviveAll)
+		image := b.stop(faultfs.SurviveAll)
 		name := onlyLog(t, image)
 		for _, offset := range []int64{0, 5, 11} {
 			from, to := place(t, read(t, image, name), offset)
 			for bit := 8 * from; bit < 8*to; bit += stride() {
-				disk := image.PowerCut(vfs.SurviveAll)
+				disk := image.PowerCut(faultfs.SurviveAll)
 				flip := func(data []byte) []byte { data[bit/8] ^= 1 << (bit % 8); return data }
 				rewrite(t, disk, name, flip)
 				b = newBroker(t, disk, false)
@@ -78,11 +79,11 @@ func TestLostSectorsAreACrash(t *testing.T) {
 		for size := range 300 { // batches begin and end at every distance from a sector's boundary
 			b.produce(p, -1, 200+size*7%513)
 		}
-		image := b.stop(vfs.SurviveAll)
+		image := b.stop(faultfs.SurviveAll)
 		name := onlyLog(t, image)
 		whole := bytes.TrimRight(read(t, image, name), "\x00")
 		for from := 0; from < len(whole)-512; from += 512 * stride() {
-			disk := image.PowerCut(vfs.SurviveAll)
+			disk := image.PowerCut(faultfs.SurviveAll)
 			rewrite(t, disk, name, func(data []byte) []byte { clear(data[from : from+512]); return data })
 			after := newBroker(t, disk, false)
 			if _, err := after.take("p"); err != nil {
@@ -106,7 +107,7 @@ func TestRepairKeepsTheBatchesAfterZerosInATail(t *testing.T) {
 		for range 6 {
 			b.produce(p, -1, 30)
 		}
-		want, disk := mustConsume(t, p).values, b.stop(vfs.SurviveAll)
+		want, disk := mustConsume(t, p).values, b.stop(faultfs.SurviveAll)
 		spoil(t, disk, spoiled)
 		rewrite(t, disk, onlyLog(t, disk), func(data []byte) []byte {
 			from, to := place(t, data, zeroed)
@@ -130,7 +131,7 @@ func TestSegmentsContinueAfterTheJournal(t *testing.T) {
 			synctest.Wait() // the journal is opened and trimmed in the background
 			b.produce(p, -1, 10+i/100*3000)
 		}
-		want, disk := mustConsume(t, p), b.stop(vfs.SurviveAll)
+		want, disk := mustConsume(t, p), b.stop(faultfs.SurviveAll)
 		spoil(t, disk, 10)
 		if after := newBroker(t, disk, true); !mustConsume(t, after.mustTake("p")).equals(want) || after.logged("dropped") {
 			t.Errorf("the log is not whole: %s", after.log.String())
@@ -142,9 +143,9 @@ func TestTheCopyOfATakeoverIsKnownToBeSynced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBroker(t, newDisk(), false)
 		b.produce(b.create("p"), -1, 10)
-		b = newBroker(t, b.stop(vfs.SurviveAll), false)
+		b = newBroker(t, b.stop(faultfs.SurviveAll), false)
 		b.mustTake("p")
-		disk := b.stop(vfs.SurviveAll)
+		disk := b.stop(faultfs.SurviveAll)
 		remove(t, disk, onlyLog(t, disk))
 		if _, err := newBroker(t, disk, false).take("p"); !isDamage(err) {
 			t.Errorf("the takeover gives %v", err)
@@ -156,11 +157,11 @@ func TestAnOlderManifestDoesNotReplaceALostOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBroker(t, newDisk(), false)
 		b.produce(b.create("p"), -1, 10)
-		older := find(t, b.stop(vfs.SurviveAll), "p", "manifest.00000001")[0]
+		older := find(t, b.stop(faultfs.SurviveAll), "p", "manifest.00000001")[0]
 		data := read(t, b.fs, older)
 		p := b.mustTake("p")
 		b.produce(p, -1, 10)
-		want, disk := mustConsume(t, p), b.stop(vfs.SurviveAll)
+		want, disk := mustConsume(t, p), b.stop(faultfs.SurviveAll)
 		remove(t, disk, "p/manifest.00000002")
 		must.Succeed(t, vfs.WriteFileAtomic(open(t, disk, "p"), path.Base(older), data))
 		b = newBroker(t, disk, false)
@@ -183,7 +184,7 @@ func TestRepairWithoutAManifestReportsADamagedJournal(t *testing.T) {
 				b.produce(p, -1, 20)
 			}
 			b.produce(other, -1, 20)
-			disk := b.stop(vfs.SurviveNone)
+			disk := b.stop(faultfs.SurviveNone)
 			rewrite(t, disk, find(t, disk, storage.JournalDir, ".journal")[0], func(data []byte) []byte {
 				end := bytes.LastIndex(data, []byte("other")) - 27 // of the last entry of p
 				copy(data[end-110:end], bytes.Repeat([]byte{0xAB}, 110))
@@ -207,12 +208,12 @@ func TestDamagedJournalEntryStopsOnlyItsPartition(t *testing.T) {
 			b.produce(p, -1, 20)
 			b.produce(other, -1, 20)
 		}
-		image := b.stop(vfs.SurviveNone)
+		image := b.stop(faultfs.SurviveNone)
 		name := find(t, image, storage.JournalDir, ".journal")[0]
 		data := read(t, image, name)
 		to := bytes.LastIndex(data, []byte("other")) - 27 // of the last entry of p
 		for bit := 8 * (to - 8 - 19 - 1 - 90); bit < 8*to; bit += 3 * stride() {
-			disk := image.PowerCut(vfs.SurviveAll)
+			disk := image.PowerCut(faultfs.SurviveAll)
 			rewrite(t, disk, name, func(data []byte) []byte { data[bit/8] ^= 1 << (bit % 8); return data })
 			after := newBroker(t, disk, true)
 			if ends := fmt.Sprint(after.mustTake("other").Offsets().LogEnd, after.mustTake("idle").Offsets().LogEnd); ends != "5 0" {
@@ -230,7 +231,7 @@ func TestSweeperKeepsTheEvidenceOfALostJournal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBroker(t, newDisk(), true)
 		b.produce(b.create("p"), -1, 20)
-		disk := b.stop(vfs.SurviveNone)
+		disk := b.stop(faultfs.SurviveNone)
 		remove(t, disk, path.Dir(find(t, disk, storage.JournalDir, ".journal")[0])+"/")
 		b = newBroker(t, disk, false)
 		sweep := func() int {
@@ -257,14 +258,14 @@ func TestJournalThatAnEarlierReleaseSweeps(t *testing.T) {
 		b.create("idle")
 		b.produce(p, -1, 20)
 		must.Succeed(t, p.Unbind(t.Context()))
-		disk := b.stop(vfs.SurviveAll)
+		disk := b.stop(faultfs.SurviveAll)
 		for _, dir := range find(t, disk, storage.JournalDir, "/") {
 			if strings.HasSuffix(dir, "/open/") {
 				continue
 			}
 			for _, name := range append(find(t, disk, path.Clean(dir), "/open/"), append(find(t, disk, path.Clean(dir), ".journal"), dir)...) {
 				remove(t, disk, name)
-				newBroker(t, disk.PowerCut(vfs.SurviveAll), true).mustTake("idle")
+				newBroker(t, disk.PowerCut(faultfs.SurviveAll), true).mustTake("idle")
 			}
 		}
 	})
@@ -350,7 +351,7 @@ func TestRepairOfALostMarker(t *testing.T) {
 			if c.checkpoint {
 				must.Succeed(t, p.Handover(t.Context()))
 			}
-			disk := b.stop(vfs.SurviveAll)
+			disk := b.stop(faultfs.SurviveAll)
 			spoil(t, disk, marker)
 			b = newBroker(t, disk, false)
 			p = b.repair("p")
@@ -400,14 +401,14 @@ func TestRepairSurvivesAPowerCutAtEveryCall(t *testing.T) {
 		for range 20 {
 			b.produce(p, -1, 200)
 		}
-		want, disk := mustConsume(t, p), b.stop(vfs.SurviveAll)
+		want, disk := mustConsume(t, p), b.stop(faultfs.SurviveAll)
 		spoil(t, disk, 10)
-		var images []*vfs.Crash
+		var images []*faultfs.Crash
 		b = newBroker(t, disk, false)
 		o := b.options("p")
 		o.Repair = true
-		_, err := b.engine.Take(t.Context(), open(t, vfs.NewFault(disk, func(vfs.Op) error {
-			images = append(images, disk.PowerCut(vfs.SurviveSeeded(uint64(len(images)))))
+		_, err := b.engine.Take(t.Context(), open(t, faultfs.NewFault(disk, func(vfs.Op) error {
+			images = append(images, disk.PowerCut(faultfs.SurviveSeeded(uint64(len(images)))))
 			return nil
 		}), "p"), o)
 		must.Succeed(t, err)
@@ -454,13 +455,13 @@ func TestRepairReusesNoOffsetOfAFileThatIsCutAfterADamagedBatch(t *testing.T) {
 		for range 4 {
 			b.produce(p, -1, 100)
 		}
-		b = newBroker(t, b.stop(vfs.SurviveAll), false)
+		b = newBroker(t, b.stop(faultfs.SurviveAll), false)
 		p = b.mustTake("p") // Its manifest says that four records are synced.
 		var last int64
 		for range 4 {
 			last = b.produce(p, -1, 100)
 		}
-		disk := b.stop(vfs.SurviveAll)
+		disk := b.stop(faultfs.SurviveAll)
 		rewrite(t, disk, onlyLog(t, disk), func(data []byte) []byte {
 			_, to := place(t, data, 1)
 			data[to-10] ^= 1

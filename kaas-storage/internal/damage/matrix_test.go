@@ -18,6 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 var partitions = []string{"a", "b", "idle"}
@@ -82,8 +83,8 @@ func TestMatrix(t *testing.T) {
 	seeds, _ := strconv.Atoi(cmp.Or(os.Getenv("KAAS_SEEDS"), "1"))
 	const bufferedKill = "kill with buffers"
 	buffers := map[string]int64{"clean stop": 8 << 10, bufferedKill: defaultBuffer}
-	for stop, survives := range map[string]vfs.Choice{"clean stop": nil, "kill": vfs.SurviveAll, bufferedKill: vfs.SurviveAll, "power cut": vfs.SurviveNone} {
-		var image *vfs.Crash
+	for stop, survives := range map[string]faultfs.Choice{"clean stop": nil, "kill": faultfs.SurviveAll, bufferedKill: faultfs.SurviveAll, "power cut": faultfs.SurviveNone} {
+		var image *faultfs.Crash
 		want := map[string]view{}
 		synctest.Test(t, func(t *testing.T) {
 			b, logs := history(t, buffers[stop])
@@ -93,7 +94,7 @@ func TestMatrix(t *testing.T) {
 				}
 			}
 			if survives == nil {
-				survives = vfs.SurviveAll
+				survives = faultfs.SurviveAll
 			}
 			image = b.stop(survives)
 		})
@@ -107,7 +108,7 @@ func TestMatrix(t *testing.T) {
 			cell := func(harm string, seed int, change func(*testing.T, vfs.FS)) {
 				t.Run(fmt.Sprintf("%s, %s, %s, %d", stop, strings.ReplaceAll(name, "/", " "), harm, seed), func(t *testing.T) {
 					synctest.Test(t, func(t *testing.T) {
-						disk := image.PowerCut(vfs.SurviveAll)
+						disk := image.PowerCut(faultfs.SurviveAll)
 						change(t, disk)
 						detectable := harm == "wrong bit" || stop == bufferedKill && strings.HasSuffix(name, ".journal")
 						judge(newBroker(t, disk, true), want, !detectable && looksLikeACrash(t, image, name, harm))
@@ -219,7 +220,7 @@ func judgeRepair(b *broker, p *storage.Partition, want view, mayBeSilent bool) {
 		}
 	}
 	got = mustConsume(t, p)
-	after := newBroker(t, b.stop(vfs.SurviveNone), true)
+	after := newBroker(t, b.stop(faultfs.SurviveNone), true)
 	if verified, planned := after.verify(name), after.plan(name); len(verified)+len(planned.Findings) > 0 {
 		t.Errorf("%s: after the repair, a verification finds %q and a repair %v", name, verified, planned.Findings)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // storedEnd stands for a place outside of the partition's directory.
@@ -49,7 +49,7 @@ func TestOlderCopyIsDamage(t *testing.T) {
 				var stored storedEnd
 				b := newBroker(t, newDisk(), journaled)
 				first := stored.lead(b, 3)
-				older := b.stop(vfs.SurviveAll)
+				older := b.stop(faultfs.SurviveAll)
 				must.Succeed(t, first.Handover(t.Context()))
 				last := stored.lead(b, 4)
 
@@ -83,7 +83,7 @@ func TestOlderCopyWithDeletedRecordsIsDamage(t *testing.T) {
 		var stored storedEnd
 		b := newBroker(t, newDisk(), false)
 		p := stored.lead(b, 3)
-		older := b.stop(vfs.SurviveAll)
+		older := b.stop(faultfs.SurviveAll)
 		_, err := p.DeleteRecords(t.Context(), 2)
 		must.Succeed(t, err)
 
@@ -107,7 +107,7 @@ func TestLaterLeaderOverrulesAStoredEnd(t *testing.T) {
 		var stored storedEnd
 		b := newBroker(t, newDisk(), false)
 		p := stored.lead(b, 3)
-		older := b.stop(vfs.SurviveAll)
+		older := b.stop(faultfs.SurviveAll)
 		b.produce(p, -1, 100)
 
 		b = newBroker(t, older, false)
@@ -123,12 +123,12 @@ func TestLongerCopyFromBeforeARestoreIsDamage(t *testing.T) {
 		var stored storedEnd
 		b := newBroker(t, newDisk(), false)
 		p := stored.lead(b, 1)
-		backup := b.stop(vfs.SurviveAll)
+		backup := b.stop(faultfs.SurviveAll)
 		for range 5 {
 			b.produce(p, -1, 100)
 		}
 		must.Succeed(t, p.Handover(t.Context()))
-		original := b.stop(vfs.SurviveAll)
+		original := b.stop(faultfs.SurviveAll)
 		b = newBroker(t, backup, false)
 		must.Succeed(t, b.mustTake("p").Handover(t.Context()))
 		stored.lead(b, 2)
@@ -152,7 +152,7 @@ func TestUnsyncedRecordsAreNotReportedAsDurable(t *testing.T) {
 		must.Succeed(t, err)
 		_, err = p.Append(built, storage.AppendOptions{})
 		must.Succeed(t, err)
-		cut := b.stop(vfs.SurviveNone)
+		cut := b.stop(faultfs.SurviveNone)
 		if shown := p.Offsets().HighWatermark; shown != 3 {
 			t.Fatalf("the high watermark is %d", shown)
 		}
@@ -173,7 +173,7 @@ func TestStoredFindingKeepsTheEnd(t *testing.T) {
 		})
 		must.Succeed(t, p.ReportDamage(t.Context(), storage.Finding{File: strings.TrimPrefix(segment, "p/"), What: "cut"}, 3))
 
-		b = newBroker(t, b.stop(vfs.SurviveNone), false)
+		b = newBroker(t, b.stop(faultfs.SurviveNone), false)
 		if _, err := b.take("p"); !isDamage(err) {
 			t.Errorf("takeover: %v", err)
 		}
@@ -188,7 +188,7 @@ func TestRepairWithoutAManifestReusesNoOffset(t *testing.T) {
 		b := newBroker(t, newDisk(), false)
 		b.config.SegmentBytes = 400
 		new(storedEnd).lead(b, 6)
-		b = newBroker(t, b.stop(vfs.SurviveAll), false)
+		b = newBroker(t, b.stop(faultfs.SurviveAll), false)
 		for _, name := range walk(t, b.fs, "p") {
 			if !strings.HasPrefix(name, "p/00000000000000000000.") {
 				remove(t, b.fs, name)

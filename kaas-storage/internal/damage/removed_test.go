@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestRemovedOpenSegmentIsRestored(t *testing.T) {
@@ -38,7 +38,7 @@ func TestRemovedOpenSegmentIsRestored(t *testing.T) {
 					t.Errorf("the log does not name the file: %s", &b.log)
 				}
 				b.produce(other, -1, 100)
-				after := newBroker(t, b.stop(vfs.SurviveNone), journaled).mustTake("p")
+				after := newBroker(t, b.stop(faultfs.SurviveNone), journaled).mustTake("p")
 				if mustConsume(t, after); after.Offsets() != p.Offsets() {
 					t.Errorf("got %+v, acknowledged %+v", after.Offsets(), p.Offsets())
 				}
@@ -107,7 +107,7 @@ func TestRemovedTailKeepsItsOffsets(t *testing.T) {
 		if p.Err() == nil {
 			t.Error("the leadership goes on")
 		}
-		b = newBroker(t, b.stop(vfs.SurviveNone), false)
+		b = newBroker(t, b.stop(faultfs.SurviveNone), false)
 		if _, err := b.take("p"); !isDamage(err) {
 			t.Errorf("takeover: %v", err)
 		}

@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // Without the lost commit marker, the producer's next abort would seem to cover the committed record.
@@ -17,7 +17,7 @@ func TestSecondRepairKeepsACommitWhoseMarkerWasLost(t *testing.T) {
 		b.produce(p, -1, 10)
 		b.end(p, 0, false) // of a transaction without records here, so the index has no entry
 		must.Succeed(t, p.Handover(t.Context()))
-		disk := b.stop(vfs.SurviveAll)
+		disk := b.stop(faultfs.SurviveAll)
 		spoil(t, disk, marker)
 		b = newBroker(t, disk, false)
 		for round := range 2 {

@@ -9,13 +9,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // lastEpochByte is the position of the lowest byte of the leader epoch in a batch.
 const lastEpochByte = 15
 
 func TestEarlierLeaderEpochInATailIsDamage(t *testing.T) {
-	killed := func(b *broker) *broker { return newBroker(b.t, b.stop(vfs.SurviveAll), false) }
+	killed := func(b *broker) *broker { return newBroker(b.t, b.stop(faultfs.SurviveAll), false) }
 	// Each history returns the offset at which an epoch begins in the tail.
 	for name, history := range map[string]func(*broker, *storage.Partition) (*broker, int64){
 		"of the first leader": func(b *broker, p *storage.Partition) (*broker, int64) {
@@ -142,7 +143,7 @@ func TestRenamedDirectoryKeepsEveryAcknowledgedRecord(t *testing.T) {
 			}
 
 			// No manifest at a partition's path names the journal, so nothing keeps it from being swept.
-			disk := b.stop(vfs.SurviveAll)
+			disk := b.stop(faultfs.SurviveAll)
 			if name, err := storage.BoundJournal(open(t, disk, "aside")); name != "" || err != nil {
 				t.Errorf("the renamed directory depends on the journal %q: %v", name, err)
 			}

@@ -18,12 +18,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // broker is an engine that journals every small commit. Use it in a synctest bubble.
 type broker struct {
 	t      *testing.T
-	fs     *vfs.Crash
+	fs     *faultfs.Crash
 	engine *storage.Engine
 	volume *storage.Volume
 	config storage.Config
@@ -34,12 +35,12 @@ type broker struct {
 	markers   int64
 }
 
-func newBroker(t *testing.T, fs *vfs.Crash, journaled bool) *broker {
+func newBroker(t *testing.T, fs *faultfs.Crash, journaled bool) *broker {
 	t.Helper()
 	return newBufferingBroker(t, fs, journaled, 0)
 }
 
-func newBufferingBroker(t *testing.T, fs *vfs.Crash, journaled bool, buffer int64) *broker {
+func newBufferingBroker(t *testing.T, fs *faultfs.Crash, journaled bool, buffer int64) *broker {
 	t.Helper()
 	b := &broker{t: t, fs: fs, config: storage.DefaultConfig(), random: rand.New(rand.NewPCG(1, 1)), sequences: map[string]int32{}}
 	b.config.VerifyTransactions, b.config.IndexInterval = false, 512
@@ -59,10 +60,10 @@ func newBufferingBroker(t *testing.T, fs *vfs.Crash, journaled bool, buffer int6
 	return b
 }
 
-func newDisk() *vfs.Crash { return vfs.NewCrash(256 << 20) }
+func newDisk() *faultfs.Crash { return faultfs.NewCrash(256 << 20) }
 
 // stop returns the disk as a kill or a power cut would leave it.
-func (b *broker) stop(survives vfs.Choice) *vfs.Crash {
+func (b *broker) stop(survives faultfs.Choice) *faultfs.Crash {
 	synctest.Wait()
 	return b.fs.PowerCut(survives)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // snapshotBench is an engine with many logs on the real file system.
@@ -32,7 +33,7 @@ func newSnapshotBench(b *testing.B, logs int) *snapshotBench {
 	}
 	b.Cleanup(func() { _ = disk.Close() })
 	s := new(snapshotBench)
-	s.bench = newBench(b, vfs.NewFault(disk, func(op vfs.Op) error {
+	s.bench = newBench(b, faultfs.NewFault(disk, func(op vfs.Op) error {
 		if op.After && strings.HasPrefix(op.Path, "snapshot") {
 			s.written.Add(op.Size)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestReserveCoversTheBuffersOfKilledBrokers(t *testing.T) {
@@ -28,7 +29,7 @@ func TestReserveCoversTheBuffersOfKilledBrokers(t *testing.T) {
 func killWithBuffersAndFill(t *testing.T, fs vfs.FS, brokers int, uptime time.Duration) {
 	var killed atomic.Bool
 	var written atomic.Int64
-	f := newFleet(t, vfs.NewFault(unknownMount{fs}, func(op vfs.Op) error {
+	f := newFleet(t, faultfs.NewFault(unknownMount{fs}, func(op vfs.Op) error {
 		if op.Kind == vfs.OpWriteVec && !op.After {
 			if written.Add(op.Size); killed.Load() {
 				return errors.New("killed")
@@ -83,7 +84,7 @@ func TestBrokersWriteTheBufferReserveOnce(t *testing.T) {
 			}
 			var written atomic.Int64
 			link := make(chan struct{}, 1)
-			f := newFleet(t, vfs.NewFault(unknownMount{fs}, func(op vfs.Op) error {
+			f := newFleet(t, faultfs.NewFault(unknownMount{fs}, func(op vfs.Op) error {
 				if op.Kind == vfs.OpWriteAt && !op.After && op.Name == name {
 					written.Add(op.Size)
 					link <- struct{}{}

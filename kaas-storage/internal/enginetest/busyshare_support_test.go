@@ -13,6 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // peers is a storage.Cluster.
@@ -93,7 +94,7 @@ func playBusyShare(t *testing.T, play func(*testing.T, *busyShare)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		s := &busyShare{t: t, link: link{dirty: map[string]int64{}}, config: storage.DefaultConfig()}
-		s.fs = vfs.NewFault(unknownMount{vfs.NewMem(0)}, s.hook)
+		s.fs = faultfs.NewFault(unknownMount{vfs.NewMem(0)}, s.hook)
 		s.restart()
 		t.Cleanup(s.flows.Wait)
 		play(t, s)

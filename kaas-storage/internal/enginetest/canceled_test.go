@@ -16,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/storagecheck"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // canceledScene has a compactable log with an open transaction, a topic and a cluster directory.
@@ -109,7 +110,7 @@ func TestCanceledContextChangesNoFile(t *testing.T) {
 	} {
 		inBubble(t, name, func(t *testing.T) {
 			var watching atomic.Bool
-			s := newCanceledScene(t, vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+			s := newCanceledScene(t, faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 				if watching.Load() && op.Kind.Mutating() && !op.After {
 					t.Errorf("it calls %v", op)
 				}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // Five requests are in flight, and each is followed by the next after a round trip. Without
@@ -17,7 +18,7 @@ func TestRequestsInFlightShareASlowSync(t *testing.T) {
 	const requests, rounds = 5, 50
 	synctest.Test(t, func(t *testing.T) {
 		var syncs atomic.Int64
-		b := newBench(t, vfs.NewFault(vfs.NewMem(16<<20), func(op vfs.Op) error {
+		b := newBench(t, faultfs.NewFault(vfs.NewMem(16<<20), func(op vfs.Op) error {
 			switch {
 			case op.After:
 			case op.Kind == vfs.OpSync:

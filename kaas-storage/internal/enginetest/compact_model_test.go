@@ -14,7 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // tableOf is what a reader who keeps the newest value of each key ends with. A key that was deleted
@@ -44,7 +44,7 @@ func TestCompactionKeepsTheTable(t *testing.T) {
 	for seed := range seeds {
 		synctest.Test(t, func(t *testing.T) {
 			r := rand.New(rand.NewPCG(uint64(seed), 1))
-			disk := vfs.NewCrash(64 << 20)
+			disk := faultfs.NewCrash(64 << 20)
 			b := newBench(t, disk, storage.Options{RetentionInterval: -1, CompactionInterval: -1, CompactionMemory: 100 << r.IntN(6)})
 			b.config.Compact, b.config.Delete, b.config.DeleteRetention = true, false, time.Duration(r.IntN(3))*time.Minute
 			b.config.SegmentBytes, b.config.IndexInterval = int64(150+r.IntN(600)), 1+r.IntN(300)
@@ -63,8 +63,8 @@ func TestCompactionKeepsTheTable(t *testing.T) {
 				case what < 17:
 					p.Abandon()
 					<-p.Closed()
-					b.fs = disk.PowerCut(vfs.SurviveSeeded(r.Uint64()))
-					disk = b.fs.(*vfs.Crash)
+					b.fs = disk.PowerCut(faultfs.SurviveSeeded(r.Uint64()))
+					disk = b.fs.(*faultfs.Crash)
 					p = b.take()
 				default:
 					time.Sleep(time.Minute)

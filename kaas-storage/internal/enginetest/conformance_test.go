@@ -6,6 +6,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
@@ -16,7 +17,7 @@ func TestConformsInMemory(t *testing.T) {
 func TestConformsOnACrashableFileSystem(t *testing.T) {
 	testtier.Change(t)
 	testtier.NightlyWithRace(t)
-	storagetest.Run(t, func(*testing.T) vfs.FS { return vfs.NewCrash(64 << 20) })
+	storagetest.Run(t, func(*testing.T) vfs.FS { return faultfs.NewCrash(64 << 20) })
 }
 
 func TestConformsOnAFileServer(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // program is a run of the engine during which the power is cut at every mutating file call.
@@ -35,7 +36,7 @@ type crashWorld struct {
 	t       *testing.T
 	program program
 	config  storage.Config
-	disk    *vfs.Crash
+	disk    *faultfs.Crash
 	fs      vfs.FS
 	engine  *storage.Engine
 	p       *storage.Partition
@@ -70,7 +71,7 @@ func TestPowerCuts(t *testing.T) {
 			}
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				w := &crashWorld{t: t, program: program, config: storage.DefaultConfig(), disk: vfs.NewCrash(64 << 20), ledger: newLedger(), seeds: 32}
+				w := &crashWorld{t: t, program: program, config: storage.DefaultConfig(), disk: faultfs.NewCrash(64 << 20), ledger: newLedger(), seeds: 32}
 				if !testtier.Long() {
 					w.seeds = 4
 				}
@@ -92,7 +93,7 @@ func TestPowerCuts(t *testing.T) {
 }
 
 func (w *crashWorld) start() {
-	w.fs = vfs.NewFault(w.disk, func(op vfs.Op) error {
+	w.fs = faultfs.NewFault(w.disk, func(op vfs.Op) error {
 		if op.Kind.Mutating() && !w.t.Failed() {
 			w.cut(op.String())
 		}
@@ -136,20 +137,20 @@ func (w *crashWorld) cut(where string) {
 		return
 	}
 	pending := len(w.disk.Pending())
-	w.try(where, "none", vfs.SurviveNone)
+	w.try(where, "none", faultfs.SurviveNone)
 	if pending == 0 {
 		return
 	}
-	w.try(where, "all", vfs.SurviveAll)
+	w.try(where, "all", faultfs.SurviveAll)
 	for i := range pending {
-		w.try(where, fmt.Sprint("only ", i), vfs.SurviveOnly(i))
+		w.try(where, fmt.Sprint("only ", i), faultfs.SurviveOnly(i))
 	}
 	for seed := range w.seeds {
-		w.try(where, fmt.Sprint("seed ", seed), vfs.SurviveSeeded(uint64(seed)))
+		w.try(where, fmt.Sprint("seed ", seed), faultfs.SurviveSeeded(uint64(seed)))
 	}
 }
 
-func (w *crashWorld) try(where, choice string, survive vfs.Choice) {
+func (w *crashWorld) try(where, choice string, survive faultfs.Choice) {
 	if w.t.Failed() {
 		return
 	}
@@ -175,13 +176,13 @@ func (w *crashWorld) try(where, choice string, survive vfs.Choice) {
 }
 
 // cutAgain begins a takeover and cuts the power at one of its calls.
-func cutAgain(disk *vfs.Crash, config storage.Config, seed int) *vfs.Crash {
-	var second *vfs.Crash
+func cutAgain(disk *faultfs.Crash, config storage.Config, seed int) *faultfs.Crash {
+	var second *faultfs.Crash
 	calls := 0
-	filesystem := vfs.NewFault(disk, func(op vfs.Op) error {
+	filesystem := faultfs.NewFault(disk, func(op vfs.Op) error {
 		if op.Kind.Mutating() && !op.After {
 			if calls++; calls == 1+seed/5%9 {
-				second = disk.PowerCut(vfs.SurviveSeeded(uint64(seed)))
+				second = disk.PowerCut(faultfs.SurviveSeeded(uint64(seed)))
 			}
 		}
 		return nil

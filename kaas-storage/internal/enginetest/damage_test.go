@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // damagedBench has three segments, and a leader whose read has found damage in the first.
@@ -96,7 +97,7 @@ func TestOnlyAFileThatStaysMissingIsDamage(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var answers []error
-				b := newBench(t, vfs.NewFault(vfs.NewMem(64<<20), func(op vfs.Op) (err error) {
+				b := newBench(t, faultfs.NewFault(vfs.NewMem(64<<20), func(op vfs.Op) (err error) {
 					if op.Kind == vfs.OpOpen && !op.After && strings.HasSuffix(op.Name, ".log") && len(answers) > 0 {
 						err, answers = answers[0], answers[1:]
 					}

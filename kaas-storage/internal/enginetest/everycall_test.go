@@ -13,6 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // failureModes are what a file call can do wrong.
@@ -42,7 +43,7 @@ func TestFailureAtEveryCall(t *testing.T) {
 
 func failAtEveryCall(t *testing.T, ledgerOf func() *ledger, config storage.Config, steps func(*ledger) []workStep) {
 	config.SegmentBytes, config.IndexInterval, config.RetentionAge = 200, 1, -1
-	eachFailure(t, func(memory *vfs.Crash, filesystem vfs.FS, takes time.Duration) error {
+	eachFailure(t, func(memory *faultfs.Crash, filesystem vfs.FS, takes time.Duration) error {
 		l := ledgerOf()
 		if err := work(filesystem, l, config, steps(l)); err != nil {
 			return err
@@ -60,7 +61,7 @@ func failAtEveryCall(t *testing.T, ledgerOf func() *ledger, config storage.Confi
 func TestFailureAtEveryCallOfDeletion(t *testing.T) {
 	config := storage.DefaultConfig()
 	config.SegmentBytes = 200
-	eachFailure(t, func(memory *vfs.Crash, filesystem vfs.FS, _ time.Duration) error {
+	eachFailure(t, func(memory *faultfs.Crash, filesystem vfs.FS, _ time.Duration) error {
 		l := newLedger()
 		if err := work(memory, l, config, []workStep{l.step, handoverStep, l.step, l.step}); err != nil {
 			return err
@@ -81,7 +82,7 @@ func TestFailureAtEveryCallOfDeletion(t *testing.T) {
 
 // eachFailure makes a run for each file call and each way in which it can go wrong. takes is how
 // long the call is late.
-func eachFailure(t *testing.T, run func(memory *vfs.Crash, filesystem vfs.FS, takes time.Duration) error) {
+func eachFailure(t *testing.T, run func(memory *faultfs.Crash, filesystem vfs.FS, takes time.Duration) error) {
 	for _, mode := range failureModes {
 		t.Run(mode.name, func(t *testing.T) {
 			t.Parallel()
@@ -89,8 +90,8 @@ func eachFailure(t *testing.T, run func(memory *vfs.Crash, filesystem vfs.FS, ta
 				reached := false
 				synctest.Test(t, func(t *testing.T) {
 					var calls atomic.Int64
-					memory := vfs.NewCrash(64 << 20) // for it is written ahead of batches, as a disk is
-					filesystem := vfs.NewFault(memory, func(op vfs.Op) error {
+					memory := faultfs.NewCrash(64 << 20) // for it is written ahead of batches, as a disk is
+					filesystem := faultfs.NewFault(memory, func(op vfs.Op) error {
 						if op.After == mode.after && calls.Add(1) == n {
 							time.Sleep(mode.takes)
 							return mode.err

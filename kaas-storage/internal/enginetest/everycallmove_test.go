@@ -9,6 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // A file call of a move that fails ends the move at most, or the leadership: there is one log with
@@ -18,7 +19,7 @@ func TestFailureAtEveryCallOfAMove(t *testing.T) {
 	testtier.NightlyWithRace(t)
 	config := storage.DefaultConfig()
 	config.SegmentBytes, config.IndexInterval, config.RetentionAge = 200, 1, -1
-	eachFailure(t, func(memory *vfs.Crash, filesystem vfs.FS, takes time.Duration) error {
+	eachFailure(t, func(memory *faultfs.Crash, filesystem vfs.FS, takes time.Duration) error {
 		other, err := openOther(vfs.NewMem(1 << 20))
 		if err != nil {
 			return err

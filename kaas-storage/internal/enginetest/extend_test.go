@@ -13,6 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // sizes of the partition's log files, in order.
@@ -50,7 +51,7 @@ func (e *extensions) note(op vfs.Op) error {
 // longer than that.
 func TestSmallAppendsExtendTheirFile(t *testing.T) {
 	asked := new(extensions)
-	b := newBench(t, vfs.NewFault(vfs.NewCrash(64<<20), asked.note), storage.Options{RetentionInterval: -1})
+	b := newBench(t, faultfs.NewFault(faultfs.NewCrash(64<<20), asked.note), storage.Options{RetentionInterval: -1})
 	p := b.take()
 	defer p.Abandon()
 	for i := range 1000 {
@@ -66,7 +67,7 @@ func TestSmallAppendsExtendTheirFile(t *testing.T) {
 
 func TestLargeAppendsWriteNoZeros(t *testing.T) {
 	asked := new(extensions)
-	b := newBench(t, vfs.NewFault(vfs.NewCrash(64<<20), asked.note), storage.Options{RetentionInterval: -1})
+	b := newBench(t, faultfs.NewFault(faultfs.NewCrash(64<<20), asked.note), storage.Options{RetentionInterval: -1})
 	p := b.take()
 	defer p.Abandon()
 	for i := range 10 {
@@ -81,7 +82,7 @@ func TestLargeAppendsWriteNoZeros(t *testing.T) {
 // call of its own.
 func TestExtensionIsRefusedOnce(t *testing.T) {
 	asked := new(extensions)
-	b := newBench(t, vfs.NewFault(vfs.NewMem(64<<20), asked.note), storage.Options{RetentionInterval: -1})
+	b := newBench(t, faultfs.NewFault(vfs.NewMem(64<<20), asked.note), storage.Options{RetentionInterval: -1})
 	p := b.take()
 	defer p.Abandon()
 	for i := range 10 {
@@ -95,7 +96,7 @@ func TestExtensionIsRefusedOnce(t *testing.T) {
 // What is not synced at once would gain nothing.
 func TestPageCacheTopicsWriteNoZeros(t *testing.T) {
 	asked := new(extensions)
-	b := newBench(t, vfs.NewFault(vfs.NewCrash(64<<20), asked.note), storage.Options{RetentionInterval: -1})
+	b := newBench(t, faultfs.NewFault(faultfs.NewCrash(64<<20), asked.note), storage.Options{RetentionInterval: -1})
 	b.config.FlushMessages = 1000
 	p := b.take()
 	defer p.Abandon()
@@ -112,14 +113,14 @@ func TestPageCacheTopicsWriteNoZeros(t *testing.T) {
 // its last batch.
 func TestZerosAheadAreNoPartOfTheLog(t *testing.T) {
 	var logged bytes.Buffer
-	disk := vfs.NewCrash(64 << 20)
+	disk := faultfs.NewCrash(64 << 20)
 	b := newBench(t, disk, storage.Options{RetentionInterval: -1, Logger: zerolog.New(&logged).Level(zerolog.WarnLevel)})
 	b.config.SegmentBytes = 1000
 	var want []string
 	for round, end := range []func(p *storage.Partition){
 		func(p *storage.Partition) { p.Abandon() },
 		func(p *storage.Partition) { must.Succeed(t, p.Handover(context.Background())) },
-		func(p *storage.Partition) { b.fs = disk.PowerCut(vfs.SurviveNone) },
+		func(p *storage.Partition) { b.fs = disk.PowerCut(faultfs.SurviveNone) },
 	} {
 		p := b.take()
 		for i := range 23 {
@@ -152,7 +153,7 @@ func TestZerosAheadAreNoPartOfTheLog(t *testing.T) {
 // What a crash leaves behind the batches is reported, also when it lies in front of zeros.
 func TestLeftoversInFrontOfZeros(t *testing.T) {
 	var logged bytes.Buffer
-	b := newBench(t, vfs.NewCrash(64<<20), storage.Options{RetentionInterval: -1, Logger: zerolog.New(&logged).Level(zerolog.WarnLevel)})
+	b := newBench(t, faultfs.NewCrash(64<<20), storage.Options{RetentionInterval: -1, Logger: zerolog.New(&logged).Level(zerolog.WarnLevel)})
 	p := b.take()
 	appendDurable(t, p, records(t, "r", 1, 0))
 	end := p.Size()

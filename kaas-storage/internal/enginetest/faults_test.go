@@ -17,17 +17,18 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // faulty is a memory file system whose hook can be changed while it is in use.
 type faulty struct {
-	*vfs.Fault
+	*faultfs.Fault
 	hook atomic.Pointer[vfs.Hook]
 }
 
 func newFaulty(budget int64) *faulty {
 	f := &faulty{}
-	f.Fault = vfs.NewFault(vfs.NewMem(budget), func(op vfs.Op) error {
+	f.Fault = faultfs.NewFault(vfs.NewMem(budget), func(op vfs.Op) error {
 		if hook := f.hook.Load(); hook != nil {
 			return (*hook)(op)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
@@ -38,7 +39,7 @@ func newJournalServer() *fileserver.Server {
 func newJournalBroker(t *testing.T, server *fileserver.Server, name string, o storage.Options) *journalBroker {
 	t.Helper()
 	b := &journalBroker{t: t}
-	b.fs = vfs.NewFault(server.Client(name).Process(name), b.hook)
+	b.fs = faultfs.NewFault(server.Client(name).Process(name), b.hook)
 	var err error
 	b.volume, err = storage.OpenVolume(b.fs, storage.VolumeOptions{ClusterID: "c", ID: "v"})
 	must.Succeed(t, err)

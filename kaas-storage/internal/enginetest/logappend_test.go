@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func keyValue(key string, value any) storage.Record {
@@ -66,7 +67,7 @@ func TestConflictWaitsForTheWinner(t *testing.T) {
 	} {
 		inBubble(t, name, func(t *testing.T) {
 			var slow atomic.Bool
-			log := openLog(t, vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+			log := openLog(t, faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 				if op.Kind == vfs.OpSync && slow.Swap(false) {
 					time.Sleep(time.Second)
 					return c.sync
@@ -87,7 +88,7 @@ func TestConflictWaitsForTheWinner(t *testing.T) {
 
 func TestOneOfRacingWritersGetsEachOffset(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		disk := vfs.NewFault(vfs.NewMem(0), func(vfs.Op) error {
+		disk := faultfs.NewFault(vfs.NewMem(0), func(vfs.Op) error {
 			runtime.Gosched()
 			return nil
 		})
@@ -181,17 +182,17 @@ func checkCounters(ctx context.Context, disk vfs.FS, acknowledged int64) error {
 
 func TestPowerCutsOfShortRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ctx, disk := t.Context(), vfs.NewCrash(64<<20)
+		ctx, disk := t.Context(), faultfs.NewCrash(64<<20)
 		var acknowledged, calls atomic.Int64
 		cut := func(where any) {
-			for _, survive := range []vfs.Choice{vfs.SurviveNone, vfs.SurviveAll, vfs.SurviveSeeded(uint64(calls.Load()))} {
+			for _, survive := range []faultfs.Choice{faultfs.SurviveNone, faultfs.SurviveAll, faultfs.SurviveSeeded(uint64(calls.Load()))} {
 				least := acknowledged.Load()
 				if err := checkCounters(ctx, disk.PowerCut(survive), least); err != nil {
 					t.Errorf("power cut at %v: %v", where, err)
 				}
 			}
 		}
-		faulty := vfs.NewFault(disk, func(op vfs.Op) error {
+		faulty := faultfs.NewFault(disk, func(op vfs.Op) error {
 			if op.Kind.Mutating() && op.After && calls.Add(1)%int64(stride()) == 0 {
 				cut(op)
 			}

@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func lastError(records iter.Seq2[storage.Record, error]) (err error) {
@@ -35,7 +36,7 @@ func hangAt(t *testing.T, n int64, call func(context.Context, *hungScene) error)
 	var left atomic.Int64
 	left.Store(1 << 40)
 	recovered := make(chan struct{})
-	s := &hungScene{disk: vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+	s := &hungScene{disk: faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 		if !op.After && left.Add(-1) < 0 {
 			<-recovered
 		}

@@ -14,11 +14,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestGetReadsOneBatch(t *testing.T) {
 	var read atomic.Int64
-	log := openLog(t, vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+	log := openLog(t, faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 		if op.Kind == vfs.OpReadAt && op.After {
 			read.Add(op.Size)
 		}
@@ -40,7 +41,7 @@ func TestGetReadsOneBatch(t *testing.T) {
 
 func TestReaderBeginsWithOneBatch(t *testing.T) {
 	var bytes, calls atomic.Int64
-	disk := vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+	disk := faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 		if op.Kind == vfs.OpReadAt && op.After {
 			bytes.Add(op.Size)
 			calls.Add(1)
@@ -125,7 +126,7 @@ func TestLockOfConcurrentWriters(t *testing.T) {
 	})
 	inBubble(t, "a failed open unlocks", func(t *testing.T) {
 		disk, failure := vfs.NewMem(0), errors.New("injected")
-		faulty := vfs.NewFault(disk, func(op vfs.Op) error { return map[vfs.OpKind]error{vfs.OpHold: failure}[op.Kind] })
+		faulty := faultfs.NewFault(disk, func(op vfs.Op) error { return map[vfs.OpKind]error{vfs.OpHold: failure}[op.Kind] })
 		expectError(t, errorOf(storage.OpenLog(t.Context(), faulty, "data/orders", storage.WithLock())), failure)
 		takeTurns(t, disk, 1)
 	})
@@ -216,7 +217,7 @@ func TestFollowerEnds(t *testing.T) {
 func TestIdleLogMakesNoCheckpoints(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var manifests atomic.Int64
-		log := openLog(t, vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+		log := openLog(t, faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 			if op.Kind == vfs.OpRename && op.After {
 				manifests.Add(1)
 			}

@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // logOfThree has three segments, and returns its values.
@@ -55,16 +56,16 @@ func namesIn(t *testing.T, filesystem vfs.FS, path string) (names []string) {
 }
 
 func TestLogSnapshotSurvivesAPowerCutWholeOrNotAtAll(t *testing.T) {
-	disk := vfs.NewCrash(0)
+	disk := faultfs.NewCrash(0)
 	var mu sync.Mutex
-	var cuts []*vfs.Crash
+	var cuts []*faultfs.Crash
 	var armed atomic.Bool
-	log, values := logOfThree(t, vfs.NewFault(disk, func(op vfs.Op) error {
+	log, values := logOfThree(t, faultfs.NewFault(disk, func(op vfs.Op) error {
 		if armed.Load() && op.After && op.Kind.Mutating() {
 			mu.Lock()
 			defer mu.Unlock()
 			for seed := range uint64(4) {
-				cuts = append(cuts, disk.PowerCut(vfs.SurviveSeeded(seed+uint64(len(cuts)))))
+				cuts = append(cuts, disk.PowerCut(faultfs.SurviveSeeded(seed+uint64(len(cuts)))))
 			}
 		}
 		return nil
@@ -72,7 +73,7 @@ func TestLogSnapshotSurvivesAPowerCutWholeOrNotAtAll(t *testing.T) {
 	armed.Store(true)
 	must.Succeed(t, log.Snapshot(t.Context(), "backups/monday"))
 	armed.Store(false)
-	expectLines(t, "after the call", valuesOfLog(t, disk.PowerCut(vfs.SurviveNone), "backups/monday"), values)
+	expectLines(t, "after the call", valuesOfLog(t, disk.PowerCut(faultfs.SurviveNone), "backups/monday"), values)
 	for _, cut := range cuts {
 		expectLines(t, "log", valuesOfLog(t, cut, "orders"), values)
 		if _, err := cut.OpenDir("backups/monday"); !errors.Is(err, fs.ErrNotExist) {
@@ -107,7 +108,7 @@ func TestLogSnapshotNeedsNoJournal(t *testing.T) {
 
 func TestFailedLogSnapshotLeavesNothing(t *testing.T) {
 	var onLink atomic.Pointer[func() error]
-	disk := vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+	disk := faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 		if op.Kind == vfs.OpLink && op.After && onLink.Load() != nil {
 			return (*onLink.Load())()
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // startWait returns once the call waits or has ended.
@@ -65,7 +66,7 @@ func TestWaitEndsWithoutItsRecord(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			s := &scene{cancel: cancel}
-			s.disk = vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+			s.disk = faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 				if s.broken.Load() && op.Kind == vfs.OpSync {
 					return syscall.EIO
 				}
@@ -85,11 +86,11 @@ func TestWaitEndsWithoutItsRecord(t *testing.T) {
 func TestAwaitedRecordsSurviveAPowerCut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const records = 5
-		ctx, disk := t.Context(), vfs.NewCrash(0)
+		ctx, disk := t.Context(), faultfs.NewCrash(0)
 		// Each file call first lets Wait return, if it ever would at that point.
 		var armed atomic.Bool
 		step := make(chan struct{})
-		log := openLog(t, vfs.NewFault(disk, func(vfs.Op) error {
+		log := openLog(t, faultfs.NewFault(disk, func(vfs.Op) error {
 			if armed.Load() {
 				<-step
 			}
@@ -104,7 +105,7 @@ func TestAwaitedRecordsSurviveAPowerCut(t *testing.T) {
 			for synctest.Wait(); len(result) == 0; synctest.Wait() {
 				step <- struct{}{}
 			}
-			must.Succeed(t, errors.Join(<-result, checkCounters(ctx, disk.PowerCut(vfs.SurviveNone), offset+1)))
+			must.Succeed(t, errors.Join(<-result, checkCounters(ctx, disk.PowerCut(faultfs.SurviveNone), offset+1)))
 		}
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestLongListingWaitsForTheJournalsFence(t *testing.T) {
@@ -37,7 +38,7 @@ func TestLongListingWaitsForTheJournalsFence(t *testing.T) {
 				}
 				must.Succeed(t, dir.Sync())
 				listings := 0
-				slow, err := vfs.NewFault(b.fs, func(op vfs.Op) error {
+				slow, err := faultfs.NewFault(b.fs, func(op vfs.Op) error {
 					if op.Kind == vfs.OpList && op.After && strings.Contains(op.Path, "large") {
 						listings++
 						time.Sleep(50 * time.Millisecond)

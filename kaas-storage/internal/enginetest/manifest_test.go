@@ -16,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // sealManifest wraps a body as a manifest of a version, with its checksum.
@@ -278,7 +279,7 @@ func TestSlowerOfTwoCreatorsSucceeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem := vfs.NewMem(1 << 20)
 		must.Succeed(t, mem.MkdirAll("p"))
-		dir, err := vfs.NewFault(mem, func(op vfs.Op) error {
+		dir, err := faultfs.NewFault(mem, func(op vfs.Op) error {
 			if op.Kind == vfs.OpRename && !op.After {
 				newBench(t, mem, storage.Options{}).take()
 				synctest.Wait() // for the removal of garbage

@@ -18,6 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // TestMixed plays random programs of everything that happens to a compacted log, with crashes in
@@ -95,7 +96,7 @@ func newMixed(t *testing.T, seed uint64) *mixed {
 		t: t, random: rand.New(rand.NewPCG(seed, 7)), config: storage.DefaultConfig(), producers: map[int64]*mixedProducer{},
 	}
 	m.config.Compact, m.config.Delete, m.config.DeleteRetention, m.config.VerifyTransactions = true, false, time.Minute, false
-	m.mount(vfs.NewCrash(64 << 20))
+	m.mount(faultfs.NewCrash(64 << 20))
 	must.Succeed(t, create(m.fs))
 	var err error
 	m.engine, err = storage.NewEngine(storage.Options{RetentionInterval: -1, CompactionInterval: -1, CompactionMemory: 24 * (3 + m.random.IntN(12))})
@@ -110,20 +111,20 @@ func newMixed(t *testing.T, seed uint64) *mixed {
 }
 
 // mount puts a switch around a disk.
-func (m *mixed) mount(disk *vfs.Crash) {
+func (m *mixed) mount(disk *faultfs.Crash) {
 	m.power = &powerSwitch{disk: disk}
-	m.fs = vfs.NewFault(disk, m.power.before)
+	m.fs = faultfs.NewFault(disk, m.power.before)
 }
 
 // powerSwitch cuts the power of a disk after a number of mutating calls: what is left is taken
 // aside, and the calls go on.
 type powerSwitch struct {
-	disk *vfs.Crash
+	disk *faultfs.Crash
 
 	mu   sync.Mutex
 	left int // calls, 0 for never
 	seed uint64
-	cut  *vfs.Crash // what is left
+	cut  *faultfs.Crash // what is left
 }
 
 func (s *powerSwitch) before(op vfs.Op) error {
@@ -131,7 +132,7 @@ func (s *powerSwitch) before(op vfs.Op) error {
 	defer s.mu.Unlock()
 	if op.Kind.Mutating() && s.left > 0 {
 		if s.left--; s.left == 0 {
-			s.cut = s.disk.PowerCut(vfs.SurviveSeeded(s.seed))
+			s.cut = s.disk.PowerCut(faultfs.SurviveSeeded(s.seed))
 		}
 	}
 	return nil
@@ -144,7 +145,7 @@ func (s *powerSwitch) arm(calls int, seed uint64) {
 }
 
 // disarm returns what is left, nil if the power was not cut.
-func (s *powerSwitch) disarm() *vfs.Crash {
+func (s *powerSwitch) disarm() *faultfs.Crash {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.left = 0

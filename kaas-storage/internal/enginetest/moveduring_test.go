@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // Whatever happens to the log while it is copied is in the copy, or gone from it.
@@ -40,7 +41,7 @@ func TestLogChangesDuringAMove(t *testing.T) {
 					if strings.HasPrefix(name, "compaction") {
 						l, config.Compact = newCompactedLedger(), true
 					}
-					memory := vfs.NewCrash(64 << 20)
+					memory := faultfs.NewCrash(64 << 20)
 					must.Succeed(t, create(memory))
 					l.exists = true
 					other, err := openOther(vfs.NewMem(1 << 20))
@@ -55,7 +56,7 @@ func TestLogChangesDuringAMove(t *testing.T) {
 					}
 					must.Succeed(t, idleStep(p, 0))
 					var made atomic.Int64
-					filesystem := vfs.NewFault(memory, func(op vfs.Op) error {
+					filesystem := faultfs.NewFault(memory, func(op vfs.Op) error {
 						if op.Kind == vfs.OpCreate && strings.HasSuffix(op.Name, ".log") && !op.After && made.Add(1) == file {
 							return during(l, p)
 						}

@@ -9,6 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestLogsShareAnEngineAndItsJournal(t *testing.T) {
@@ -38,7 +39,7 @@ func TestLogsShareAnEngineAndItsJournal(t *testing.T) {
 
 func TestLogWithJournalAfterPowerCuts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		disk := vfs.NewCrash(0)
+		disk := faultfs.NewCrash(0)
 		for run := range int64(3) {
 			volume, err := storage.OpenVolume(disk, storage.VolumeOptions{})
 			must.Succeed(t, err)
@@ -55,7 +56,7 @@ func TestLogWithJournalAfterPowerCuts(t *testing.T) {
 			if left, err := engine.SweepJournals(t.Context(), volume, "", func(string) bool { return false }); left != 1 || err != nil {
 				t.Errorf("run %d: %d journals, %v", run, left, err)
 			}
-			disk = disk.PowerCut(vfs.SurviveNone)
+			disk = disk.PowerCut(faultfs.SurviveNone)
 		}
 		for _, options := range [][]storage.LogOption{nil, {storage.WithJournal()}} {
 			if _, err := storage.OpenLog(t.Context(), disk, "a", options...); err == nil || !strings.Contains(err.Error(), "Engine.OpenLog") {

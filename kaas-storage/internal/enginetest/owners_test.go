@@ -16,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // turnstile lets one file call through at a time, in an order that a seed chooses.
@@ -65,7 +66,7 @@ func (s *turnstile) release() {
 type contest struct {
 	t         *testing.T
 	seed      uint64
-	disk      *vfs.Crash
+	disk      *faultfs.Crash
 	turnstile turnstile
 	ledger    *ledger
 	config    storage.Config
@@ -81,7 +82,7 @@ type contest struct {
 }
 
 func (c *contest) view() vfs.FS {
-	return vfs.NewFault(c.disk, func(op vfs.Op) error {
+	return faultfs.NewFault(c.disk, func(op vfs.Op) error {
 		switch op.Kind {
 		case vfs.OpCloseClaim, vfs.OpCloseDir, vfs.OpCloseFile, vfs.OpSize, vfs.OpReadAt, vfs.OpStat:
 		default:
@@ -202,7 +203,7 @@ func (c *contest) run(owners, steps int) {
 }
 
 func (c *contest) judge() {
-	for name, choice := range map[string]vfs.Choice{"all": vfs.SurviveAll, "none": vfs.SurviveNone, "some": vfs.SurviveSeeded(c.seed)} {
+	for name, choice := range map[string]faultfs.Choice{"all": faultfs.SurviveAll, "none": faultfs.SurviveNone, "some": faultfs.SurviveSeeded(c.seed)} {
 		if err := c.ledger.clone().verify(c.disk.PowerCut(choice), c.config); err != nil {
 			c.violate(fmt.Errorf("after a server crash that spares %s: %w", name, err))
 		}
@@ -228,7 +229,7 @@ func contend(t *testing.T, seeds int, compacted bool) {
 	}
 	for seed := range seeds {
 		synctest.Test(t, func(t *testing.T) {
-			c := &contest{t: t, seed: uint64(seed), disk: vfs.NewCrash(64 << 20), ledger: newLedger(), config: storage.DefaultConfig(), seen: map[int64]string{}, decided: map[int64]bool{}, commands: 10}
+			c := &contest{t: t, seed: uint64(seed), disk: faultfs.NewCrash(64 << 20), ledger: newLedger(), config: storage.DefaultConfig(), seen: map[int64]string{}, decided: map[int64]bool{}, commands: 10}
 			c.config.SegmentBytes, c.config.IndexInterval = 200, 1
 			if compacted {
 				c.config.Compact, c.config.DeleteRetention, c.commands = true, 0, 14

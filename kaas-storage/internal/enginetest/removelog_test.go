@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // logToRemove returns an open log of three segments, with a lock file.
@@ -77,7 +78,7 @@ func TestRemoveLogBesideAppends(t *testing.T) {
 			ctx, disk := t.Context(), vfs.NewMem(0)
 			old := logToRemove(t, disk)
 			var calls atomic.Int64
-			must.Succeed(t, storage.RemoveLog(ctx, vfs.NewFault(disk, func(op vfs.Op) error {
+			must.Succeed(t, storage.RemoveLog(ctx, faultfs.NewFault(disk, func(op vfs.Op) error {
 				if !op.After && calls.Add(1) == at {
 					_, _ = old.Append(ctx, keyValue("old", 3))
 					synctest.Wait()
@@ -95,24 +96,24 @@ func TestRemoveLogBesideAppends(t *testing.T) {
 
 func TestPowerCutLeavesARemovedLogWholeOrUnusable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ctx, disk := t.Context(), vfs.NewCrash(0)
+		ctx, disk := t.Context(), faultfs.NewCrash(0)
 		logToRemove(t, disk)
 		synctest.Wait()
-		var cuts []*vfs.Crash
-		must.Succeed(t, storage.RemoveLog(ctx, vfs.NewFault(disk, func(op vfs.Op) error {
+		var cuts []*faultfs.Crash
+		must.Succeed(t, storage.RemoveLog(ctx, faultfs.NewFault(disk, func(op vfs.Op) error {
 			if op.After && op.Kind.Mutating() {
-				for _, survive := range []vfs.Choice{vfs.SurviveNone, vfs.SurviveAll, vfs.SurviveSeeded(uint64(len(cuts)))} {
+				for _, survive := range []faultfs.Choice{faultfs.SurviveNone, faultfs.SurviveAll, faultfs.SurviveSeeded(uint64(len(cuts)))} {
 					cuts = append(cuts, disk.PowerCut(survive))
 				}
 			}
 			return nil
 		}), "data/orders"))
-		expectRemoved(t, disk.PowerCut(vfs.SurviveNone))
+		expectRemoved(t, disk.PowerCut(faultfs.SurviveNone))
 		outcomes := map[string]bool{}
 		for _, cut := range cuts {
-			outcomes[outcomeOfOpening(t, cut.PowerCut(vfs.SurviveAll))] = true
+			outcomes[outcomeOfOpening(t, cut.PowerCut(faultfs.SurviveAll))] = true
 			must.Succeed(t, storage.RemoveLog(ctx, cut, "data/orders"))
-			expectRemoved(t, cut.PowerCut(vfs.SurviveNone))
+			expectRemoved(t, cut.PowerCut(faultfs.SurviveNone))
 		}
 		if got, want := fmt.Sprint(outcomes), "map[[0 1 2]:true []:true deleted:true]"; got != want {
 			t.Errorf("outcomes are %s, want %s", got, want)
@@ -137,7 +138,7 @@ func TestRemoveLogCanBeRepeatedAfterEachFailure(t *testing.T) {
 			ctx, disk := t.Context(), vfs.NewMem(0)
 			logToRemove(t, disk)
 			var calls atomic.Int64
-			err := storage.RemoveLog(ctx, vfs.NewFault(disk, func(op vfs.Op) error {
+			err := storage.RemoveLog(ctx, faultfs.NewFault(disk, func(op vfs.Op) error {
 				if !op.After && calls.Add(1) == at {
 					return syscall.EIO
 				}
@@ -176,7 +177,7 @@ func TestAbandonedRemovalSparesTheNextLog(t *testing.T) {
 			var calls atomic.Int64
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			err := storage.RemoveLog(ctx, vfs.NewFault(disk, func(op vfs.Op) error {
+			err := storage.RemoveLog(ctx, faultfs.NewFault(disk, func(op vfs.Op) error {
 				if !op.After && calls.Add(1) == at {
 					<-recovered
 				}

@@ -16,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func openLogOn(t *testing.T, disk vfs.FS) *storage.Log {
@@ -34,17 +35,17 @@ func appendOne(t *testing.T, log *storage.Log) error {
 
 // Each client hides a removal from the checks that are weaker than its mount needs, and from no other.
 func TestReplacedLeaderOnAStaleClient(t *testing.T) {
-	for staleness, mount := range map[vfs.Staleness]vfs.Mount{
-		vfs.Coherent:         {Type: "nfs4", Options: "hard"},
-		vfs.SoftTimeout:      {Type: "nfs4", Options: "softerr"},
-		vfs.CachedAttributes: {Type: "fuse.glusterfs"},
-		vfs.Trash:            {Type: "fuse.juicefs"},
-		vfs.IgnoredSetattr:   {Type: "fuse.mfs"},
+	for staleness, mount := range map[faultfs.Staleness]vfs.Mount{
+		faultfs.Coherent:         {Type: "nfs4", Options: "hard"},
+		faultfs.SoftTimeout:      {Type: "nfs4", Options: "softerr"},
+		faultfs.CachedAttributes: {Type: "fuse.glusterfs"},
+		faultfs.Trash:            {Type: "fuse.juicefs"},
+		faultfs.IgnoredSetattr:   {Type: "fuse.mfs"},
 	} {
 		for _, check := range []vfs.ClaimCheck{vfs.CheckStatx, vfs.CheckSetattr, vfs.CheckSetxattr} {
 			t.Run(fmt.Sprintf("%s %s %v", mount.Type, mount.Options, check), func(t *testing.T) {
 				server := vfs.NewMem(0)
-				client := vfs.NewStale(server, check)
+				client := faultfs.NewStale(server, check)
 				old := openLogOn(t, client)
 				must.Succeed(t, appendOne(t, old))
 				client.Set(staleness)
@@ -70,7 +71,7 @@ func TestCommitIsOneWriteOneSyncAndOneCheck(t *testing.T) {
 			taken, calls = calls, nil
 			return taken
 		}
-		v := newOnVolume(t, vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+		v := newOnVolume(t, faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 			mu.Lock()
 			defer mu.Unlock()
 			if op.After {
@@ -142,12 +143,12 @@ func (v *onVolume) names() []vfs.Entry {
 
 func TestTakeoverConfirmsTheRemoval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		client := vfs.NewStale(vfs.NewMem(0), vfs.CheckStatx)
+		client := faultfs.NewStale(vfs.NewMem(0), vfs.CheckStatx)
 		v := newOnVolume(t, client, storage.VolumeOptions{})
 		_, err := v.take()
 		must.Succeed(t, err)
 		synctest.Wait() // for the removal of the old manifest
-		client.Set(vfs.Trash)
+		client.Set(faultfs.Trash)
 		if _, err := v.take(); !errors.Is(err, storage.ErrRemovalUnnoticed) || !errors.Is(err, storage.ErrNotFencing) {
 			t.Fatalf("takeover: %v", err)
 		}
@@ -158,7 +159,7 @@ func TestTakeoverConfirmsTheRemoval(t *testing.T) {
 		if after := v.names(); !slices.Equal(before, after) {
 			t.Errorf("a refused takeover has changed %v to %v", before, after)
 		}
-		client.Set(vfs.Coherent)
+		client.Set(faultfs.Coherent)
 		if _, err := v.take(); err != nil || v.volume.FencingError() != nil {
 			t.Errorf("after the repair: %v; volume: %v", err, v.volume.FencingError())
 		}
@@ -166,8 +167,8 @@ func TestTakeoverConfirmsTheRemoval(t *testing.T) {
 }
 
 func TestAllowUnsafeToleratesAVolumeThatDoesNotFence(t *testing.T) {
-	client := vfs.NewStale(vfs.NewMem(0), vfs.CheckStatx)
-	client.Set(vfs.Trash)
+	client := faultfs.NewStale(vfs.NewMem(0), vfs.CheckStatx)
+	client.Set(faultfs.Trash)
 	v := newOnVolume(t, client, storage.VolumeOptions{AllowUnsafe: true})
 	for range 2 {
 		if _, err := v.take(); err != nil || !errors.Is(v.volume.FencingError(), storage.ErrNotFencing) {
@@ -196,7 +197,7 @@ func TestRemovalThatIsNoProof(t *testing.T) {
 }
 
 func TestDeadMountIsNotADeletion(t *testing.T) {
-	client := vfs.NewStale(vfs.NewMem(0), vfs.CheckAuto)
+	client := faultfs.NewStale(vfs.NewMem(0), vfs.CheckAuto)
 	v := newOnVolume(t, client, storage.VolumeOptions{})
 	leader, err := v.take()
 	must.Succeed(t, err)
@@ -204,7 +205,7 @@ func TestDeadMountIsNotADeletion(t *testing.T) {
 	opened := v.dir()
 	root, err := v.volume.OpenDir(".")
 	must.Succeed(t, err)
-	client.Set(vfs.Evicted)
+	client.Set(faultfs.Evicted)
 	_, takeover := v.takeDir(opened)
 	_, open := v.volume.OpenDir("p")
 	for what, err := range map[string]error{

@@ -18,6 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func inDirectory(filesystem vfs.FS, name string) storage.SnapshotOptions {
@@ -93,7 +94,7 @@ func TestSnapshotHasTheStateOfItsInstant(t *testing.T) {
 }
 
 func compareSnapshot(t *testing.T, seed uint64) {
-	random, disk := rand.New(rand.NewPCG(seed, 1)), vfs.NewCrash(0)
+	random, disk := rand.New(rand.NewPCG(seed, 1)), faultfs.NewCrash(0)
 	b := newBench(t, disk, storage.Options{RetentionInterval: -1, CompactionInterval: -1})
 	b.config.SegmentBytes, b.config.IndexInterval = int64(150+random.IntN(1500)), random.IntN(300)
 	b.config.Compact, b.config.VerifyTransactions = random.IntN(2) == 0, false
@@ -115,7 +116,7 @@ func compareSnapshot(t *testing.T, seed uint64) {
 
 	// Neither a crash nor the later life of the log changes the snapshot.
 	p.Abandon()
-	disk = disk.PowerCut(vfs.SurviveSeeded(seed))
+	disk = disk.PowerCut(faultfs.SurviveSeeded(seed))
 	b.fs = disk
 	p = h.extend(b.take(), 20, b.take)
 	expectLines(t, "files", countedBytes(t, disk, "snapshot", linked), stored)
@@ -273,7 +274,7 @@ func TestFaultAtEveryCallOfALink(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var calls atomic.Int64
 				var failed atomic.Uint32
-				b := newBench(t, vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+				b := newBench(t, faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 					if !strings.HasPrefix(op.Path, "snapshot") && op.Kind != vfs.OpLink || !op.Kind.Mutating() || op.After != fault.after || calls.Add(1) != call {
 						return nil
 					}
@@ -336,7 +337,7 @@ func TestSnapshotCopiesOnlyASmallActiveSegment(t *testing.T) {
 	for _, test := range []struct{ batches, written, segments int }{{10, 10, 1}, {20, 0, 2}} {
 		const size = 64 << 10
 		var written atomic.Int64
-		b := newBench(t, vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+		b := newBench(t, faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 			if op.Path == "snapshot" && op.After {
 				written.Add(op.Size)
 			}
@@ -366,7 +367,7 @@ func TestSnapshotCopiesOnlyASmallActiveSegment(t *testing.T) {
 // A takeover copies the tail after the recovery point, and frees its space in the old segment.
 func TestTakeoverTruncatesNoLink(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t, vfs.NewCrash(0), storage.Options{})
+		b := newBench(t, faultfs.NewCrash(0), storage.Options{})
 		p := b.take()
 		for i := range 60 {
 			appendDurable(t, p, records(t, strings.Repeat("a", 1000), 64, 1))
@@ -385,7 +386,7 @@ func TestTakeoverTruncatesNoLink(t *testing.T) {
 
 func TestTheNextAppendLeavesALinkAlone(t *testing.T) {
 	var truncations atomic.Int32
-	fs := vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+	fs := faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 		if op.Kind == vfs.OpTruncate && !op.After {
 			truncations.Add(1)
 		}
@@ -412,7 +413,7 @@ func TestLinksArePaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const partitions, rate = 50, 200
 		var calls atomic.Int64
-		b := newBench(t, vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+		b := newBench(t, faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 			if op.After {
 				calls.Add(1)
 			}

@@ -18,6 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
@@ -59,10 +60,10 @@ func TestFillLevels(t *testing.T) {
 					testtier.Change(t)
 				}
 				synctest.Test(t, func(t *testing.T) {
-					disk := vfs.NewCrash(size)
+					disk := faultfs.NewCrash(size)
 					fillAndStop(t, disk, size, level, stop, func(kill func()) vfs.FS {
 						defer kill()
-						return disk.PowerCut(vfs.SurviveSeeded(uint64(level)))
+						return disk.PowerCut(faultfs.SurviveSeeded(uint64(level)))
 					})
 				})
 			})
@@ -128,15 +129,15 @@ func TestVolumeWithOrphanedFilesNeedsSpaceForOneTail(t *testing.T) {
 
 func TestSlowCheckpointLeavesSpaceForTheCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		disk, slow := vfs.NewCrash(8<<20), make(chan struct{})
-		f := newFleet(t, vfs.NewFault(disk, func(op vfs.Op) error {
+		disk, slow := faultfs.NewCrash(8<<20), make(chan struct{})
+		f := newFleet(t, faultfs.NewFault(disk, func(op vfs.Op) error {
 			if strings.HasSuffix(op.Name, "index") {
 				<-slow
 			}
 			return nil
 		}), storage.VolumeOptions{}, 1, 2)
 		f.fill(1, 8<<20)
-		f.fs = disk.PowerCut(vfs.SurviveAll)
+		f.fs = disk.PowerCut(faultfs.SurviveAll)
 		close(slow)
 		f.kill()
 		f.start(1)
@@ -203,7 +204,7 @@ func TestQuotaIsAFullVolume(t *testing.T) {
 		f.expectServed()
 	}
 	inBubble(t, "at a write", func(t *testing.T) {
-		disk := vfs.NewCrash(0)
+		disk := faultfs.NewCrash(0)
 		disk.SetLimits(vfs.Limits{Quota: quota})
 		f := newFleet(t, disk, storage.VolumeOptions{Reserve: 4 << 20}, 2, 5)
 		expectFull(f)
@@ -211,7 +212,7 @@ func TestQuotaIsAFullVolume(t *testing.T) {
 	})
 	inBubble(t, "at a sync", func(t *testing.T) {
 		disk := vfs.NewMem(0)
-		f := newFleet(t, vfs.NewFault(disk, func(op vfs.Op) error {
+		f := newFleet(t, faultfs.NewFault(disk, func(op vfs.Op) error {
 			if op.Kind == vfs.OpSync && !op.After && usedBytes(t, disk) > quota {
 				return syscall.EDQUOT
 			}
@@ -260,11 +261,11 @@ func TestReadsGoOnWithoutAnySpace(t *testing.T) {
 // A write that is repeated must still sync the name of the file that its first attempt has made.
 func TestRefusedWriteIsRepeatedDurably(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		disk := vfs.NewCrash(0)
+		disk := faultfs.NewCrash(0)
 		firstWrite := func(op vfs.Op) bool { return op.Kind == vfs.OpWriteVec && !op.After }
-		f := newFleet(t, vfs.NewFault(disk, vfs.FailNth(1, firstWrite, vfs.ErrShortWrite{N: 70, Err: syscall.EDQUOT})), storage.VolumeOptions{}, 1, 2)
+		f := newFleet(t, faultfs.NewFault(disk, faultfs.FailNth(1, firstWrite, vfs.ErrShortWrite{N: 70, Err: syscall.EDQUOT})), storage.VolumeOptions{}, 1, 2)
 		must.Succeed(t, f.append(f.logs[1], 1000))
-		f.fs = disk.PowerCut(vfs.SurviveNone)
+		f.fs = disk.PowerCut(faultfs.SurviveNone)
 		f.kill()
 		f.start(1)
 		f.recover()
@@ -302,7 +303,7 @@ func TestEssentialWritesGoBelowTheFloor(t *testing.T) {
 
 func TestPreallocationTakesNoSpaceFromASmallVolume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		disk := vfs.NewCrash(40 << 20)
+		disk := faultfs.NewCrash(40 << 20)
 		f := newFleet(t, disk, storage.VolumeOptions{}, 1, 3)
 		f.fill(1, 18<<20)
 		if used := usedBytes(t, disk); used > 24<<20 {
@@ -325,7 +326,7 @@ func TestPreallocatedBlocksAreFreed(t *testing.T) {
 		},
 	} {
 		inBubble(t, name, func(t *testing.T) {
-			disk := vfs.NewCrash(0)
+			disk := faultfs.NewCrash(0)
 			f := newFleet(t, disk, storage.VolumeOptions{}, 1, 2)
 			f.fill(1, 9<<20)
 			before := usedBytes(t, disk)

@@ -8,6 +8,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
@@ -17,7 +18,7 @@ func TestVolumeOpensWhileItsStampIsReplaced(t *testing.T) {
 	first, err := storage.OpenVolume(server.Client("a").Process("a"), o)
 	must.Succeed(t, err)
 	replaced := false
-	_, err = storage.OpenVolume(vfs.NewFault(server.Client("b").Process("b"), func(op vfs.Op) error {
+	_, err = storage.OpenVolume(faultfs.NewFault(server.Client("b").Process("b"), func(op vfs.Op) error {
 		if op.Kind == vfs.OpOpen && op.After && op.Name == ".kaas-volume.json" && !replaced {
 			replaced = true
 			must.Succeed(t, first.AllowJournals(true))
@@ -35,7 +36,7 @@ func TestStampThatReadsAsEmptyIsReadAgain(t *testing.T) {
 		_, err := storage.OpenVolume(mem, o)
 		must.Succeed(t, err)
 		reads := 0
-		must.Succeed(t, storage.CheckStamp(vfs.NewFault(mem, func(op vfs.Op) error {
+		must.Succeed(t, storage.CheckStamp(faultfs.NewFault(mem, func(op vfs.Op) error {
 			if op.Kind == vfs.OpReadAt && !op.After {
 				if reads++; reads <= 2 {
 					return io.EOF

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
@@ -114,7 +115,7 @@ func outputNamesNotSynced(_ *Owner) *liar {
 // lostNames is a crash that loses the names of compaction's files, and keeps the manifest's.
 func lostNames(p Plan) Plan {
 	p = withCrash(p)
-	p.Losses = []loss{{"what compaction made is lost", func(c fileserver.Change) bool { return c.Kind != vfs.ChangeCreate || !isCompacted(c.Name) }}}
+	p.Losses = []loss{{"what compaction made is lost", func(c fileserver.Change) bool { return c.Kind != faultfs.ChangeCreate || !isCompacted(c.Name) }}}
 	return p
 }
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
@@ -247,7 +247,7 @@ func lostClaim() Plan {
 	p := withCrash(unsyncedClaim())
 	p.Name = "a taker's claim is lost at a server crash"
 	p.Owners = append(p.Owners, OwnerPlan{"thief", "4", []Step{Take()}})
-	p.Losses = []loss{{"directories that were made are lost", func(c fileserver.Change) bool { return c.Kind != vfs.ChangeMkdir }}}
+	p.Losses = []loss{{"directories that were made are lost", func(c fileserver.Change) bool { return c.Kind != faultfs.ChangeMkdir }}}
 	return p
 }
 

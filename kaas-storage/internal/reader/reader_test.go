@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestReadsCommittedRecords(t *testing.T) {
@@ -76,7 +77,7 @@ func TestReadsBatchesOfAnySize(t *testing.T) {
 
 func TestChangesNothingAndKeepsNothingOpen(t *testing.T) {
 	disk, handles := vfs.NewMem(0), 0
-	watched := vfs.NewFault(disk, func(op vfs.Op) error {
+	watched := faultfs.NewFault(disk, func(op vfs.Op) error {
 		switch {
 		case op.Kind.Mutating() || op.Kind == vfs.OpSync || op.Kind == vfs.OpSyncDir || op.Kind == vfs.OpHold || op.Kind == vfs.OpOpenWrite:
 			t.Errorf("the reader calls %v", op)
@@ -169,7 +170,7 @@ func journalMayHideRecords(t *testing.T) {
 func TestWriterRollsAfterEachListing(t *testing.T) {
 	disk := vfs.NewMem(0)
 	w := newWriter(t, disk, segmentsOf(14))
-	busy := vfs.NewFault(disk, func(op vfs.Op) error {
+	busy := faultfs.NewFault(disk, func(op vfs.Op) error {
 		if op.Kind == vfs.OpOpen && !op.After && strings.HasPrefix(op.Name, "manifest.") {
 			w.play(". .").checkpoint()
 		}
@@ -188,7 +189,7 @@ func TestWriterRollsAfterEachListing(t *testing.T) {
 func TestManifestIsReplacedAgainAndAgain(t *testing.T) {
 	disk, stale := vfs.NewMem(0), 5
 	newWriter(t, disk).play(".").close()
-	racing := vfs.NewFault(disk, func(op vfs.Op) error {
+	racing := faultfs.NewFault(disk, func(op vfs.Op) error {
 		if op.Kind == vfs.OpReadAt && !op.After && stale != 0 {
 			stale--
 			return syscall.ESTALE

@@ -5,20 +5,20 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // Change is what a crash of the server can undo: an entry of a directory, or half of a write.
 type Change struct {
 	Client string
-	Kind   vfs.ChangeKind // ChangeWrite or a change of a directory
-	Name   string         // the entry: for a rename the new name, for a write the name at open
-	Offset int64          // of writes, in bytes
+	Kind   faultfs.ChangeKind // ChangeWrite or a change of a directory
+	Name   string             // the entry: for a rename the new name, for a write the name at open
+	Offset int64              // of writes, in bytes
 	Size   int64
 }
 
 // Entry reports whether the change is one of a directory.
-func (c Change) Entry() bool { return c.Kind != vfs.ChangeWrite }
+func (c Change) Entry() bool { return c.Kind != faultfs.ChangeWrite }
 
 // change is a pending change of the inode that it is kept with.
 type change struct {
@@ -121,13 +121,13 @@ func (c *change) survives(ask func(Change) bool) bool {
 // applyEntry applies a directory change. Earlier changes may have been lost.
 func (c *change) applyEntry(entries map[string]*inode) {
 	switch c.Kind {
-	case vfs.ChangeCreate, vfs.ChangeMkdir:
+	case faultfs.ChangeCreate, faultfs.ChangeMkdir:
 		entries[c.Name] = c.child
-	case vfs.ChangeRemove, vfs.ChangeRmdir:
+	case faultfs.ChangeRemove, faultfs.ChangeRmdir:
 		if entries[c.Name] == c.child {
 			delete(entries, c.Name)
 		}
-	case vfs.ChangeRename:
+	case faultfs.ChangeRename:
 		maps.DeleteFunc(entries, func(name string, child *inode) bool { return child == c.child && !slices.Contains(c.links, name) })
 		if !c.leaves {
 			entries[c.Name] = c.child

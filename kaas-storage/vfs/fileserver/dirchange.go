@@ -6,17 +6,18 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // The changes of a directory. The server makes them at once, and they are durable after a sync of
 // the directory.
 
-func (d *dir) changed(kind vfs.ChangeKind, name string, child *inode) *change {
+func (d *dir) changed(kind faultfs.ChangeKind, name string, child *inode) *change {
 	if t := child.transfer; t != nil {
 		t.sides[0].persist(t) // or the child could survive in two directories
 	}
 	c := &change{Change: Change{Client: d.process.client.name, Kind: kind, Name: name}, client: d.process.client, child: child}
-	if kind == vfs.ChangeRename && child.links > 1 {
+	if kind == faultfs.ChangeRename && child.links > 1 {
 		for other, entry := range d.node.entries {
 			if entry == child {
 				c.links = append(c.links, other)
@@ -30,20 +31,20 @@ func (d *dir) changed(kind vfs.ChangeKind, name string, child *inode) *change {
 
 func (d *dir) Mkdir(name string) error {
 	defer d.lock()()
-	_, err := d.link("mkdir", name, vfs.ChangeMkdir, newDirectory)
+	_, err := d.link("mkdir", name, faultfs.ChangeMkdir, newDirectory)
 	return err
 }
 
 func (d *dir) Create(name string) (vfs.File, error) {
 	defer d.lock()()
-	child, err := d.link("create", name, vfs.ChangeCreate, newFile)
+	child, err := d.link("create", name, faultfs.ChangeCreate, newFile)
 	if err != nil {
 		return nil, err
 	}
 	return d.open(child, name, true), nil
 }
 
-func (d *dir) link(operation, name string, kind vfs.ChangeKind, create func(id string) *inode) (*inode, error) {
+func (d *dir) link(operation, name string, kind faultfs.ChangeKind, create func(id string) *inode) (*inode, error) {
 	if err := d.begin(operation, name); err != nil {
 		return nil, err
 	}
@@ -51,7 +52,7 @@ func (d *dir) link(operation, name string, kind vfs.ChangeKind, create func(id s
 		return nil, pathError(operation, d.path, name, syscall.EEXIST)
 	}
 	var bytes int64
-	if kind == vfs.ChangeMkdir {
+	if kind == faultfs.ChangeMkdir {
 		bytes = block
 	}
 	if err := d.process.client.server.admitLocked(bytes, 1); err != nil {
@@ -75,7 +76,7 @@ func (d *dir) Rmdir(name string) error {
 	case len(child.entries) > 0:
 		return pathError("rmdir", d.path, name, vfs.ErrNotEmpty)
 	}
-	d.unlink(name, child, vfs.ChangeRmdir)
+	d.unlink(name, child, faultfs.ChangeRmdir)
 	return nil
 }
 
@@ -92,11 +93,11 @@ func (d *dir) Remove(name string) error {
 		d.hide(name, child)
 		return nil
 	}
-	d.unlink(name, child, vfs.ChangeRemove)
+	d.unlink(name, child, faultfs.ChangeRemove)
 	return nil
 }
 
-func (d *dir) unlink(name string, child *inode, kind vfs.ChangeKind) {
+func (d *dir) unlink(name string, child *inode, kind faultfs.ChangeKind) {
 	delete(d.node.entries, name)
 	d.dropName(child)
 	d.process.client.learn(d.node, name, nil)
@@ -132,9 +133,9 @@ func (d *dir) move(oldName string, to *dir, newName string, child *inode) {
 	to.node.entries[newName] = child
 	d.process.client.learn(d.node, oldName, nil)
 	d.process.client.learn(to.node, newName, child)
-	arrival := to.changed(vfs.ChangeRename, newName, child)
+	arrival := to.changed(faultfs.ChangeRename, newName, child)
 	if to.node != d.node {
-		departure := d.changed(vfs.ChangeRename, oldName, child)
+		departure := d.changed(faultfs.ChangeRename, oldName, child)
 		child.transfer = &transfer{sides: [2]*inode{d.node, to.node}, arrival: arrival.Change}
 		arrival.transfer, departure.transfer, departure.leaves = child.transfer, child.transfer, true
 	}
@@ -163,7 +164,7 @@ func (c *Client) reveal(n *inode, p *Process) {
 		for name, child := range parent.entries {
 			if child == n {
 				d := &dir{process: p, node: parent}
-				d.unlink(name, n, vfs.ChangeRemove)
+				d.unlink(name, n, faultfs.ChangeRemove)
 				return
 			}
 		}

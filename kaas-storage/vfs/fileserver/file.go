@@ -7,7 +7,7 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // file is an opened file.
@@ -94,7 +94,7 @@ func (f *file) WriteVec(bufs [][]byte, off int64) (int64, error) {
 		return 0, f.fail("write", err)
 	}
 	c.write(f.node, &change{
-		Change: Change{Client: c.name, Kind: vfs.ChangeWrite, Name: f.name, Offset: off, Size: int64(len(data))},
+		Change: Change{Client: c.name, Kind: faultfs.ChangeWrite, Name: f.name, Offset: off, Size: int64(len(data))},
 		client: c, data: data,
 	})
 	return int64(len(data)), nil

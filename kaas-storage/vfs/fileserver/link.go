@@ -4,6 +4,7 @@ import (
 	"syscall"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // between finds the entry and the target of a call on two directories of one mount.
@@ -33,7 +34,7 @@ func (d *dir) Link(name string, to vfs.Dir, newName string) error {
 	child.links++
 	target.node.entries[newName] = child
 	d.process.client.learn(target.node, newName, child)
-	target.changed(vfs.ChangeCreate, newName, child)
+	target.changed(faultfs.ChangeCreate, newName, child)
 	return nil
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 const (
@@ -95,7 +96,7 @@ func verifying(t *testing.T, original *site) (target *site, finish func(code int
 	original.expect("snapshots create nightly", 0)
 	original.stop()
 	target, proceed := newSite(t, testcluster.Options{Brokers: 1}), make(chan struct{})
-	target.machine["/backup"] = vfs.NewFault(original.Volume(testcluster.Data).Direct, func(op vfs.Op) error {
+	target.machine["/backup"] = faultfs.NewFault(original.Volume(testcluster.Data).Direct, func(op vfs.Op) error {
 		if strings.HasSuffix(op.Name, ".log") {
 			<-proceed
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // site is a cluster in virtual time, and a shell on a machine that mounts its volumes.
@@ -75,7 +76,7 @@ func (s *site) withHook(hook vfs.Hook) *site {
 	other := *s
 	other.machine = maps.Clone(s.machine)
 	for point, mounted := range s.machine {
-		other.machine[point] = vfs.NewFault(mounted, hook)
+		other.machine[point] = faultfs.NewFault(mounted, hook)
 	}
 	return &other
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 const fromNightly = " --from /data/.kaas-snapshots/nightly"
@@ -130,7 +131,7 @@ func (s *site) expectStored(volume, want string) {
 func (s *site) duringFetch(do func()) {
 	var once sync.Once
 	direct := s.Volume(testcluster.Data).Direct
-	s.machine["/data"] = vfs.NewFault(direct, func(op vfs.Op) error {
+	s.machine["/data"] = faultfs.NewFault(direct, func(op vfs.Op) error {
 		if op.Kind == vfs.OpCreate && strings.HasSuffix(op.Name, ".log") {
 			first := false
 			if once.Do(func() { first = true }); first {

@@ -13,6 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/dirlock"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func rootOf(t *testing.T, disk vfs.FS) dirlock.Directory {
@@ -56,7 +57,7 @@ func expectInUse(t *testing.T, acquire acquirer, disk vfs.FS) {
 // failing returns a view of disk whose matching calls fail while on is set.
 func failing(disk vfs.FS, err error, match func(vfs.Op) bool) (_ vfs.FS, on *atomic.Bool) {
 	on = new(atomic.Bool)
-	return vfs.NewFault(disk, func(op vfs.Op) error {
+	return faultfs.NewFault(disk, func(op vfs.Op) error {
 		if on.Load() && match(op) {
 			return err
 		}

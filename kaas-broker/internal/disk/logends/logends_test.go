@@ -18,6 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 var (
@@ -34,7 +35,7 @@ func at(epoch storage.Epoch, offset int64) storage.LogEnd {
 // cluster is a cluster directory whose assignment lists the brokers 1 and 2.
 type cluster struct {
 	t          *testing.T
-	disk       *vfs.Crash
+	disk       *faultfs.Crash
 	assignment *assignment.Assignment
 }
 
@@ -42,7 +43,7 @@ func inCluster(t *testing.T, test func(*testing.T, *cluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		a := assignment.With(assignment.Assignment{Version: assignment.Version{Epoch: 1}, Brokers: []assignment.Broker{{ID: 1}, {ID: 2}}},
 			[]*assignment.Topic{{Name: "live", ID: live.Topic, State: assignment.Live}, {Name: "kept", ID: kept.Topic, State: assignment.Kept}})
-		test(t, &cluster{t: t, disk: vfs.NewCrash(0), assignment: a})
+		test(t, &cluster{t: t, disk: faultfs.NewCrash(0), assignment: a})
 	})
 }
 
@@ -57,7 +58,7 @@ type broker struct {
 
 func (c *cluster) start(node int32) *broker {
 	b := &broker{}
-	root := c.open(vfs.NewFault(c.disk, func(op vfs.Op) error {
+	root := c.open(faultfs.NewFault(c.disk, func(op vfs.Op) error {
 		b.calls.Add(1)
 		if hook := b.hook.Load(); hook != nil {
 			return (*hook)(op)
@@ -100,7 +101,7 @@ func (c *cluster) open(files vfs.FS, path string) vfs.Dir {
 // expect compares what a power cut would leave.
 func (c *cluster) expect(want table) {
 	c.t.Helper()
-	got, err := Read(c.open(c.disk.PowerCut(vfs.SurviveNone), "."))
+	got, err := Read(c.open(c.disk.PowerCut(faultfs.SurviveNone), "."))
 	if err != nil || !maps.Equal(got, want) {
 		c.t.Errorf("stored: %v, %v; want %v", got, err, want)
 	}

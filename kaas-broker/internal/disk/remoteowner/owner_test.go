@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 var errDown = errors.New("the store is down")
@@ -68,20 +69,20 @@ func count(t *testing.T, store remote.Store, prefix string) int {
 }
 
 func TestOwnership(t *testing.T) {
-	for name, test := range map[string]func(*testing.T, broker, *vfs.Crash, *remotetest.Fault){
-		"five tokens are kept": func(t *testing.T, b broker, _ *vfs.Crash, store *remotetest.Fault) {
+	for name, test := range map[string]func(*testing.T, broker, *faultfs.Crash, *remotetest.Fault){
+		"five tokens are kept": func(t *testing.T, b broker, _ *faultfs.Crash, store *remotetest.Fault) {
 			b.expectAfter(10*time.Minute, remoteowner.OK)
 			if got := count(t, store, ""); got != 5 {
 				t.Errorf("the store has %d", got)
 			}
 		},
-		"a restart after a power cut waits": func(t *testing.T, b broker, volume *vfs.Crash, store *remotetest.Fault) {
+		"a restart after a power cut waits": func(t *testing.T, b broker, volume *faultfs.Crash, store *remotetest.Fault) {
 			b.stop()
-			b = start(t, volume.PowerCut(vfs.SurviveNone), store)
+			b = start(t, volume.PowerCut(faultfs.SurviveNone), store)
 			b.expectAfter(89*time.Second, remoteowner.Waiting)
 			b.expectAfter(time.Second, remoteowner.OK)
 		},
-		"a wrong URL gets no token, and purges nothing": func(t *testing.T, b broker, volume *vfs.Crash, _ *remotetest.Fault) {
+		"a wrong URL gets no token, and purges nothing": func(t *testing.T, b broker, volume *faultfs.Crash, _ *remotetest.Fault) {
 			b.stop()
 			wrong := newStore()
 			b = start(t, volume, wrong)
@@ -90,7 +91,7 @@ func TestOwnership(t *testing.T) {
 				t.Error("the cluster acts as an owner")
 			}
 		},
-		"stray tokens do not make a store the owner's": func(t *testing.T, b broker, volume *vfs.Crash, store *remotetest.Fault) {
+		"stray tokens do not make a store the owner's": func(t *testing.T, b broker, volume *faultfs.Crash, store *remotetest.Fault) {
 			b.expectAfter(10*time.Minute, remoteowner.OK)
 			b.stop()
 			tokens, err := store.List(t.Context(), "", "", remote.PageSize)
@@ -101,7 +102,7 @@ func TestOwnership(t *testing.T) {
 			}
 			start(t, volume, wrong).expectAfter(10*time.Minute, remoteowner.Empty)
 		},
-		"a store with a single token can be adopted": func(t *testing.T, b broker, volume *vfs.Crash, store *remotetest.Fault) {
+		"a store with a single token can be adopted": func(t *testing.T, b broker, volume *faultfs.Crash, store *remotetest.Fault) {
 			b.stop()
 			tokens, err := store.List(t.Context(), "", "", remote.PageSize)
 			must.Succeed(t, err)
@@ -111,9 +112,9 @@ func TestOwnership(t *testing.T) {
 			must.Succeed(t, adoption.Commit(t.Context(), claimed))
 			start(t, volume, store).expectAfter(remoteowner.QuietPeriod, remoteowner.OK)
 		},
-		"an outage gives a copy no head start": func(t *testing.T, b broker, volume *vfs.Crash, store *remotetest.Fault) {
+		"an outage gives a copy no head start": func(t *testing.T, b broker, volume *faultfs.Crash, store *remotetest.Fault) {
 			time.Sleep(20 * time.Second)
-			clone := start(t, volume.PowerCut(vfs.SurviveAll), store)
+			clone := start(t, volume.PowerCut(faultfs.SurviveAll), store)
 			clone.expectAfter(0, remoteowner.Waiting)
 			store.Set(func(context.Context, remotetest.Op) error { return errDown })
 			b.expectAfter(69*time.Second, remoteowner.OK)
@@ -123,13 +124,13 @@ func TestOwnership(t *testing.T) {
 			clone.expectAfter(time.Minute, remoteowner.NotOwner)
 			b.expectAfter(0, remoteowner.OK)
 		},
-		"two tokens with one number stop both": func(t *testing.T, b broker, volume *vfs.Crash, store *remotetest.Fault) {
+		"two tokens with one number stop both": func(t *testing.T, b broker, volume *faultfs.Crash, store *remotetest.Fault) {
 			key := site(t, volume, store).Dir.ClusterID() + "/__cluster/00000000000000000001-2"
 			must.Succeed(t, store.Put(t.Context(), key, remote.Bytes(nil)))
 			b.expectAfter(time.Minute, remoteowner.NotOwner)
 		},
-		"an adoption outlasts a late PUT": func(t *testing.T, b broker, volume *vfs.Crash, store *remotetest.Fault) {
-			backup := volume.PowerCut(vfs.SurviveAll)
+		"an adoption outlasts a late PUT": func(t *testing.T, b broker, volume *faultfs.Crash, store *remotetest.Fault) {
+			backup := volume.PowerCut(faultfs.SurviveAll)
 			var late []remotetest.Op
 			store.Set(func(_ context.Context, op remotetest.Op) error {
 				if op.Kind != remotetest.Put {
@@ -154,7 +155,7 @@ func TestOwnership(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				volume, store := vfs.NewCrash(0), newStore()
+				volume, store := faultfs.NewCrash(0), newStore()
 				b := start(t, volume, store)
 				b.expectAfter(0, remoteowner.OK)
 				test(t, b, volume, store)
@@ -167,17 +168,17 @@ func TestOwnership(t *testing.T) {
 func TestCopyAtEachStepNeverOwns(t *testing.T) {
 	for step, reached := int32(1), true; reached; step++ {
 		synctest.Test(t, func(t *testing.T) {
-			volume, store, copied := vfs.NewCrash(0), newStore(), make(chan *vfs.Crash, 1)
+			volume, store, copied := faultfs.NewCrash(0), newStore(), make(chan *faultfs.Crash, 1)
 			var steps atomic.Int32
 			pause := func(is bool) error {
 				if is && steps.Add(1) == step {
-					copied <- volume.PowerCut(vfs.SurviveAll)
+					copied <- volume.PowerCut(faultfs.SurviveAll)
 					time.Sleep(10 * time.Second)
 				}
 				return nil
 			}
 			original := start(t,
-				vfs.NewFault(volume, func(op vfs.Op) error {
+				faultfs.NewFault(volume, func(op vfs.Op) error {
 					return pause(op.After && op.Kind.Mutating() && strings.Contains(op.Path, "remote_owner"))
 				}),
 				remotetest.NewFault(store, func(_ context.Context, op remotetest.Op) error {

@@ -13,6 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // successors are what the next controller may do first.
@@ -37,14 +38,14 @@ func requireOneOf(t *testing.T, disk vfs.FS, ids ...string) string {
 }
 
 // cutAtEachCall runs work, and returns what a power cut after each of its changes may leave.
-func cutAtEachCall(t *testing.T, crash *vfs.Crash, work func(snapshots.Roots) error) (cuts []vfs.FS) {
+func cutAtEachCall(t *testing.T, crash *faultfs.Crash, work func(snapshots.Roots) error) (cuts []vfs.FS) {
 	t.Helper()
 	var mutex sync.Mutex // directories are removed in parallel
-	must.Succeed(t, work(rootsOn(t, vfs.NewFault(crash, func(op vfs.Op) error {
+	must.Succeed(t, work(rootsOn(t, faultfs.NewFault(crash, func(op vfs.Op) error {
 		mutex.Lock()
 		defer mutex.Unlock()
 		if op.After && (op.Kind.Mutating() || op.Kind == vfs.OpSyncDir) {
-			cuts = append(cuts, crash.PowerCut(vfs.SurviveNone), crash.PowerCut(vfs.SurviveAll), crash.PowerCut(vfs.SurviveSeeded(uint64(len(cuts)))))
+			cuts = append(cuts, crash.PowerCut(faultfs.SurviveNone), crash.PowerCut(faultfs.SurviveAll), crash.PowerCut(faultfs.SurviveSeeded(uint64(len(cuts)))))
 		}
 		return nil
 	}))))
@@ -54,7 +55,7 @@ func cutAtEachCall(t *testing.T, crash *vfs.Crash, work func(snapshots.Roots) er
 func TestACrashDuringAReplacementLeavesOneSnapshot(t *testing.T) {
 	for name, next := range successors {
 		t.Run(name, func(t *testing.T) {
-			crash := vfs.NewCrash(0)
+			crash := faultfs.NewCrash(0)
 			roots := rootsOn(t, crash)
 			first, second := create(t, roots, "nightly"), attempt(t, roots, "nightly")
 			seen := map[string]bool{}
@@ -83,7 +84,7 @@ func interrupted(t *testing.T, disk vfs.FS) snapshots.Inventory {
 }
 
 func TestASecondCrashLeavesTheReplacement(t *testing.T) {
-	crash := vfs.NewCrash(0)
+	crash := faultfs.NewCrash(0)
 	second := interrupted(t, crash)
 	for _, cut := range cutAtEachCall(t, crash, func(r snapshots.Roots) error { return r.Sweep(t.Context(), "") }) {
 		requireOneOf(t, cut, second.ID)
@@ -95,7 +96,7 @@ func TestAFailedCallOfASweepLeavesTheReplacement(t *testing.T) {
 		disk := vfs.NewMem(0)
 		second := interrupted(t, disk)
 		var calls atomic.Int64
-		roots := rootsOn(t, vfs.NewFault(disk, func(op vfs.Op) error {
+		roots := rootsOn(t, faultfs.NewFault(disk, func(op vfs.Op) error {
 			if op.After || !strings.Contains(op.Path, snapshots.DirName) || strings.Contains(op.Path, ".removed.") {
 				return nil
 			}
@@ -121,7 +122,7 @@ func TestAFrozenReplacementLeavesOneSnapshot(t *testing.T) {
 				roots := rootsOn(t, disk)
 				first, second := create(t, roots, "nightly"), attempt(t, roots, "nightly")
 				var calls atomic.Int64
-				old := claimed(rootsOn(t, vfs.NewFault(disk, func(op vfs.Op) error {
+				old := claimed(rootsOn(t, faultfs.NewFault(disk, func(op vfs.Op) error {
 					if op.After || !strings.Contains(op.Path, snapshots.DirName) {
 						return nil
 					}

@@ -18,6 +18,7 @@ import (
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/jsonsum"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func openDir(t testing.TB, disk vfs.FS, path string) vfs.Dir {
@@ -201,7 +202,7 @@ func TestAReplacedControllerSparesTheSuccessorsSnapshot(t *testing.T) {
 				var next snapshots.Inventory
 				var calls atomic.Int64
 				var replaced atomic.Bool
-				old := claimed(rootsOn(t, vfs.NewFault(disk, func(op vfs.Op) error {
+				old := claimed(rootsOn(t, faultfs.NewFault(disk, func(op vfs.Op) error {
 					if !op.After && strings.Contains(op.Path, snapshots.DirName) && calls.Add(1) == frozenAt {
 						replaced.Store(true)
 						next = attempt(t, roots, "nightly")
@@ -228,18 +229,18 @@ func TestAReplacedControllerSparesTheSuccessorsSnapshot(t *testing.T) {
 }
 
 func TestPowerCutsLeaveWholeSnapshotsOrNone(t *testing.T) {
-	crash := vfs.NewCrash(0)
+	crash := faultfs.NewCrash(0)
 	var cuts []vfs.FS
-	roots := rootsOn(t, vfs.NewFault(crash, func(op vfs.Op) error {
+	roots := rootsOn(t, faultfs.NewFault(crash, func(op vfs.Op) error {
 		if op.Kind == vfs.OpRename || op.Kind == vfs.OpSyncDir {
-			cuts = append(cuts, crash.PowerCut(vfs.SurviveNone), crash.PowerCut(vfs.SurviveAll), crash.PowerCut(vfs.SurviveSeeded(uint64(len(cuts)))))
+			cuts = append(cuts, crash.PowerCut(faultfs.SurviveNone), crash.PowerCut(faultfs.SurviveAll), crash.PowerCut(faultfs.SurviveSeeded(uint64(len(cuts)))))
 		}
 		return nil
 	}))
 	create(t, roots, "nightly")
 	cuts = nil
 	must.Succeed(t, errors.Join(roots.Publish(attempt(t, roots, "nightly"), true), roots.Remove(t.Context(), "nightly")))
-	cuts = append(cuts, crash.PowerCut(vfs.SurviveNone))
+	cuts = append(cuts, crash.PowerCut(faultfs.SurviveNone))
 	seen := make(map[string]bool)
 	for _, cut := range cuts {
 		must.Succeed(t, rootsOn(t, cut).Sweep(t.Context(), ""))
@@ -252,12 +253,12 @@ func TestPowerCutsLeaveWholeSnapshotsOrNone(t *testing.T) {
 
 // No sweep follows the crash of a file server, so what comes back would keep its space.
 func TestAFinishedRemovalOutlastsAPowerCut(t *testing.T) {
-	crash := vfs.NewCrash(0)
+	crash := faultfs.NewCrash(0)
 	roots := rootsOn(t, crash)
 	create(t, roots, "nightly")
 	attempt(t, roots, "abandoned")
 	must.Succeed(t, errors.Join(roots.Remove(t.Context(), "nightly"), roots.Sweep(t.Context(), "")))
-	cut := crash.PowerCut(vfs.SurviveNone)
+	cut := crash.PowerCut(faultfs.SurviveNone)
 	for _, root := range roots {
 		if left, err := openDir(t, cut, root.Volume+"/"+snapshots.DirName).List(); err != nil || len(left) > 0 {
 			t.Errorf("volume %s has %v: %v", root.Volume, left, err)
@@ -269,7 +270,7 @@ func TestRemoveWhereARenameNeedsSpace(t *testing.T) {
 	disk := vfs.NewMem(0)
 	create(t, rootsOn(t, disk), "nightly")
 	freed := false
-	full := vfs.NewFault(disk, func(op vfs.Op) error {
+	full := faultfs.NewFault(disk, func(op vfs.Op) error {
 		if op.Kind == vfs.OpRename && !freed {
 			return syscall.ENOSPC
 		} else if op.Kind == vfs.OpRemove && !freed {
@@ -354,7 +355,7 @@ func TestLostLinksDoNotBlameTheSnapshot(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			armed, failures := false, 0
-			roots := rootsOn(t, vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+			roots := rootsOn(t, faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 				if !armed || op.After || !c.fails(op, failures) {
 					return nil
 				}

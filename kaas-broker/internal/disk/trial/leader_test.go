@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // claimCalls collects the kinds of calls on a claim, from its creation until another process removes
@@ -47,11 +48,11 @@ func (c *claimCalls) sorted() []string {
 func TestTrialsUseClaimsAsLeadersDo(t *testing.T) {
 	play(t, func(c *cluster) {
 		ofTrial := &claimCalls{prefix: "claim", kinds: map[string]bool{}}
-		c.start(0, vfs.NewFault(c.mount(), ofTrial.hook), vfs.NewFault(c.mount(), ofTrial.hook))
+		c.start(0, faultfs.NewFault(c.mount(), ofTrial.hook), faultfs.NewFault(c.mount(), ofTrial.hook))
 		time.Sleep(joining)
 
 		ofLeader := &claimCalls{prefix: "leader.", kinds: map[string]bool{}}
-		log, err := storage.OpenLog(c.ctx, vfs.NewFault(c.mount(), ofLeader.hook), "log")
+		log, err := storage.OpenLog(c.ctx, faultfs.NewFault(c.mount(), ofLeader.hook), "log")
 		if err != nil {
 			c.Fatal(err)
 		}

@@ -13,6 +13,7 @@ import (
 	peerv1 "github.com/kaas-rs/kaas/kaas-broker/internal/base/proto/kaas/peer/v1"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
@@ -124,11 +125,11 @@ func TestRollingRestartWithCorrectedMounts(t *testing.T) {
 
 func TestLocalProbeIsRepeated(t *testing.T) {
 	play(t, func(c *cluster) {
-		mount := vfs.NewStale(c.mount(), vfs.CheckStatx)
+		mount := faultfs.NewStale(c.mount(), vfs.CheckStatx)
 		c.start(0, mount)
 		time.Sleep(interval + joining)
 		c.expectRefused("[]", "")
-		mount.Set(vfs.Trash)
+		mount.Set(faultfs.Trash)
 		time.Sleep(interval)
 		c.expectRefused("[0]", "cannot fence")
 	})
@@ -142,7 +143,7 @@ func TestFailedCallsAreNoVerdict(t *testing.T) {
 		for _, fault := range faults {
 			for _, after := range []bool{false, true} {
 				play(t, func(c *cluster) {
-					c.start(0, c.mount(), vfs.NewFault(c.mount(), func(op vfs.Op) error {
+					c.start(0, c.mount(), faultfs.NewFault(c.mount(), func(op vfs.Op) error {
 						if op.Kind != kind || op.After != after {
 							return nil
 						}
@@ -205,7 +206,7 @@ func TestCrashesBetweenCallsAreNoVerdict(t *testing.T) {
 				}
 				return nil
 			}
-			c.start(0, vfs.NewFault(c.mount(), crash), vfs.NewFault(c.mount(), crash))
+			c.start(0, faultfs.NewFault(c.mount(), crash), faultfs.NewFault(c.mount(), crash))
 			time.Sleep(interval - time.Second)
 			c.expectRefused("[]", "")
 		})

@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/fitness"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // fault is applied to a call; left is how long the fault still lasts.
@@ -38,7 +39,7 @@ func onSyncs(f fault) fault {
 // is on for a part of each period, until total has passed.
 func monitored(t *testing.T, name string) (state func() fitness.Volume, cycle func(f fault, on, period, total time.Duration)) {
 	var hook atomic.Pointer[vfs.Hook]
-	faulty := vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+	faulty := faultfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
 		if h := hook.Load(); h != nil && !op.After {
 			return (*h)(op)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // queuedMount makes each sync wait for all bytes that were written before it, at 1 MB/s.
@@ -63,7 +64,7 @@ func TestOwnTransfersMakeNoSuspect(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			m, mount := newMachine(), &queuedMount{}
 			remote := struct{ vfs.FS }{vfs.NewMem(0)}
-			m.probeFile, m.data = ".probe", vfs.NewFault(remote, mount.hook)
+			m.probeFile, m.data = ".probe", faultfs.NewFault(remote, mount.hook)
 			p, _ := m.start(t, true)
 			time.Sleep(time.Minute)
 			mount.mu.Lock()

@@ -16,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // longest is the time after which the pool has looked at every volume again.
@@ -153,7 +154,7 @@ func TestVolumeHangsBesideAHealthyOne(t *testing.T) {
 		m, answers := newMachine(), make(chan struct{})
 		var hangs atomic.Bool
 		hangs.Store(true)
-		m.mount("/a", vfs.NewFault(vfs.NewMem(0), func(vfs.Op) error {
+		m.mount("/a", faultfs.NewFault(vfs.NewMem(0), func(vfs.Op) error {
 			if hangs.Load() {
 				<-answers
 			}
@@ -180,7 +181,7 @@ func TestVolumeIsMountedAnew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, disk := newMachine(), vfs.NewMem(0)
 		var stale atomic.Bool
-		m.mount("/a", vfs.NewFault(disk, func(vfs.Op) error {
+		m.mount("/a", faultfs.NewFault(disk, func(vfs.Op) error {
 			if stale.Load() {
 				return syscall.ESTALE
 			}
@@ -207,7 +208,7 @@ func TestEvictedMountIsReplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, disk := newMachine(), vfs.NewMem(0)
 		var evicted atomic.Bool
-		m.mount("/a", vfs.NewFault(disk, func(op vfs.Op) error {
+		m.mount("/a", faultfs.NewFault(disk, func(op vfs.Op) error {
 			if evicted.Load() && op.Kind != vfs.OpUsage {
 				return syscall.ENOENT
 			}

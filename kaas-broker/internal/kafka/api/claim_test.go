@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // Partition 0 of the topic "t" holds offsets 2 and 3, and knows this producer.
@@ -142,7 +143,7 @@ type claimChecks struct {
 }
 
 func (c *claimChecks) mount(s *setup) {
-	s.fs = vfs.NewFault(s.fs, func(op vfs.Op) error {
+	s.fs = faultfs.NewFault(s.fs, func(op vfs.Op) error {
 		if op.Kind == vfs.OpCheck && !op.After {
 			c.count.Add(1)
 			time.Sleep(time.Duration(c.duration.Load()))

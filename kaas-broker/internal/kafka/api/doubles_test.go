@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // hungBench is a bench whose file syncs hang until goOn.
@@ -23,7 +24,7 @@ func hungBench(t testing.TB, choose ...func(*setup)) (b *bench, goOn func()) {
 	var hangs atomic.Bool
 	hung := make(chan struct{})
 	b = newBench(t, append(choose, func(s *setup) {
-		s.fs = vfs.NewFault(s.fs, func(op vfs.Op) error {
+		s.fs = faultfs.NewFault(s.fs, func(op vfs.Op) error {
 			if hangs.Load() && op.Kind == vfs.OpSync && !op.After {
 				<-hung
 			}

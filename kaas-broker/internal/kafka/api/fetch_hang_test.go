@@ -30,6 +30,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // What can hang for the faulty partitions of a run.
@@ -101,7 +102,7 @@ func (r *hangRun) mount(s *setup) {
 		}
 		return nil
 	}
-	s.fs = vfs.NewFault(s.fs, func(op vfs.Op) error {
+	s.fs = faultfs.NewFault(s.fs, func(op vfs.Op) error {
 		partition := path.Base(op.Path)
 		return block(!op.After && (r.hangs(hangingServer, partition) ||
 			op.Kind == vfs.OpReadAt && strings.HasSuffix(op.Name, ".log") && r.hangs(hangingFile, partition) ||

@@ -14,13 +14,14 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // coldServer is a file system that is not known to be local.
 type coldServer struct{ hook atomic.Pointer[vfs.Hook] }
 
 func (c *coldServer) mount(s *setup) {
-	s.fs = vfs.NewFault(s.fs, func(op vfs.Op) error {
+	s.fs = faultfs.NewFault(s.fs, func(op vfs.Op) error {
 		if hook := c.hook.Load(); hook != nil && !op.After {
 			return (*hook)(op)
 		}

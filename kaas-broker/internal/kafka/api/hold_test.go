@@ -24,6 +24,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // duringTakeover runs a test in virtual time. The topic "open" is served, and the takeovers of the
@@ -33,7 +34,7 @@ func duringTakeover(t *testing.T, d time.Duration, test func(b *bench, moving *c
 	synctest.Test(t, func(t *testing.T) {
 		opens := make(chan struct{})
 		b := newBench(t, func(s *setup) {
-			s.fs = vfs.NewFault(s.fs, func(op vfs.Op) error {
+			s.fs = faultfs.NewFault(s.fs, func(op vfs.Op) error {
 				if strings.HasPrefix(op.Path, "moving/") && strings.HasPrefix(op.Name, "leader.") {
 					<-opens
 				}
@@ -171,7 +172,7 @@ func TestNoBatchPassesOneThatMetAFailedTakeover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var healed atomic.Bool
 		b := newBench(t, func(s *setup) {
-			s.fs = vfs.NewFault(s.fs, func(op vfs.Op) error {
+			s.fs = faultfs.NewFault(s.fs, func(op vfs.Op) error {
 				if !healed.Load() && strings.HasPrefix(op.Path, "moving/") && strings.HasPrefix(op.Name, "leader.") {
 					return syscall.EIO
 				}

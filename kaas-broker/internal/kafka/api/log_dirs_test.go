@@ -25,6 +25,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // cordonedVolume is the name of the volume that poolOf cordons.
@@ -103,7 +104,7 @@ func (c copying) Moves() []ownership.Move { return c }
 func TestLogDirs(t *testing.T) {
 	// The test dictates the progress of a move, so the real move must stay at its first write.
 	var stalled atomic.Bool
-	_, use := withVolumesOn(t, vfs.NewFault(vfs.NewMem(64<<20), func(op vfs.Op) error {
+	_, use := withVolumesOn(t, faultfs.NewFault(vfs.NewMem(64<<20), func(op vfs.Op) error {
 		if stalled.Load() && op.Kind.Mutating() {
 			<-t.Context().Done()
 		}
@@ -247,7 +248,7 @@ func TestLogDirsOfAHungVolume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		goOn := make(chan struct{})
 		var hangs atomic.Bool
-		files := vfs.NewFault(vfs.NewMem(64<<20), func(vfs.Op) error {
+		files := faultfs.NewFault(vfs.NewMem(64<<20), func(vfs.Op) error {
 			if hangs.Load() {
 				<-goOn
 			}

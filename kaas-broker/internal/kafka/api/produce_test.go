@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestProduceEveryVersion(t *testing.T) {
@@ -259,7 +260,7 @@ func stall(t testing.TB) (fs vfs.FS, block func(kind vfs.OpKind) (release func()
 		gate chan struct{}
 	}
 	var held atomic.Pointer[hold]
-	fault := vfs.NewFault(vfs.NewMem(64<<20), func(op vfs.Op) error {
+	fault := faultfs.NewFault(vfs.NewMem(64<<20), func(op vfs.Op) error {
 		if h := held.Load(); h != nil && op.Kind == h.kind && !op.After {
 			<-h.gate
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // produceByID is a Produce v13 request of one batch.
@@ -110,7 +111,7 @@ func TestListOffsetsTimesOut(t *testing.T) {
 			var hangs atomic.Bool
 			hung := make(chan struct{})
 			b := newBench(t, func(s *setup) {
-				s.fs = vfs.NewFault(s.fs, func(vfs.Op) error {
+				s.fs = faultfs.NewFault(s.fs, func(vfs.Op) error {
 					if hangs.Load() {
 						<-hung
 					}

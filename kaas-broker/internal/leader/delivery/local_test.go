@@ -18,6 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // partitions are open logs.
@@ -100,7 +101,7 @@ func TestLocalMarkers(t *testing.T) {
 func TestMarkerAfterAnAdministrator(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var hold atomic.Pointer[chan error]
-		fault := vfs.NewFault(vfs.NewMem(64<<20), func(op vfs.Op) error {
+		fault := faultfs.NewFault(vfs.NewMem(64<<20), func(op vfs.Op) error {
 			if held := hold.Load(); held != nil && op.Kind == vfs.OpSync && !op.After {
 				return <-*held
 			}

@@ -23,6 +23,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 var errDisk = errors.New("disk is broken")
@@ -51,7 +52,7 @@ type disk struct {
 // open opens a volume whose files may be there already.
 func (d *disk) open(t *testing.T, files vfs.FS, name string) {
 	t.Helper()
-	d.files, d.fs = files, vfs.NewFault(files, d.call)
+	d.files, d.fs = files, faultfs.NewFault(files, d.call)
 	var err error
 	d.volume, err = storage.OpenVolume(d.fs, storage.VolumeOptions{ClusterID: "cluster", ID: name})
 	must.Succeed(t, err)

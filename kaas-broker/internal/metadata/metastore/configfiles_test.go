@@ -13,12 +13,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestFailedWriteOfAConfigFileIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var failing atomic.Bool
-		p := start(t, vfs.NewFault(vfs.NewMem(64<<20), func(op vfs.Op) error {
+		p := start(t, faultfs.NewFault(vfs.NewMem(64<<20), func(op vfs.Op) error {
 			if failing.Load() && op.Kind.Mutating() && strings.HasPrefix(op.Path, "t/") {
 				return syscall.EIO
 			}

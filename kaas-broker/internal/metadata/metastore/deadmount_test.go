@@ -12,13 +12,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // evictable opens a volume whose calls all fail with errno while dead is set.
 func evictable(t *testing.T, files vfs.FS, o storage.VolumeOptions, errno error) (v *storage.Volume, dead *atomic.Bool) {
 	t.Helper()
 	dead = new(atomic.Bool)
-	v, err := storage.OpenVolume(vfs.NewFault(files, func(vfs.Op) error {
+	v, err := storage.OpenVolume(faultfs.NewFault(files, func(vfs.Op) error {
 		if dead.Load() {
 			return errno
 		}

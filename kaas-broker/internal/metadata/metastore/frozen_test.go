@@ -7,6 +7,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // frost is a process's view of a file system that stands still before one of its operations, as if
@@ -86,7 +87,7 @@ func TestFrozenProcessUndoesNothing(t *testing.T) {
 func thawAfter(t *testing.T, operation int, change func(*process) error, then func(*testing.T, *process), partitions int32, retention string) bool {
 	files := vfs.NewMem(64 << 20)
 	f := newFrost()
-	first := start(t, vfs.NewFault(files, f.hook))
+	first := start(t, faultfs.NewFault(files, f.hook))
 	_, err := first.create("t", 4, nil)
 	must.Succeed(t, err)
 	f.freezeBefore(operation)

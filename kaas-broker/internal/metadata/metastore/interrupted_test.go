@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // The caller leaves before each file operation of a change. Without any time passing, the change is
@@ -41,7 +42,7 @@ func TestCallerLeavesDuringChange(t *testing.T) {
 			for operation, more := 1, true; more; operation++ {
 				synctest.Test(t, func(t *testing.T) {
 					f := newFrost()
-					p := start(t, vfs.NewFault(vfs.NewMem(64<<20), f.hook))
+					p := start(t, faultfs.NewFault(vfs.NewMem(64<<20), f.hook))
 					defer p.run(t)()
 					topic, err := p.create("t", 2, nil)
 					must.Succeed(t, err)

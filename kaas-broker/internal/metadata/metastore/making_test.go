@@ -9,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // Run must not build a topic beside the request that creates it: the first to finish has the topic
@@ -16,7 +17,7 @@ import (
 func TestSlowCreationIsNotBuiltTwice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var manifests atomic.Int32
-		p := start(t, vfs.NewFault(vfs.NewMem(64<<20), func(op vfs.Op) error {
+		p := start(t, faultfs.NewFault(vfs.NewMem(64<<20), func(op vfs.Op) error {
 			if op.Kind == vfs.OpRename && !op.After && strings.HasPrefix(op.NewName, "manifest.") {
 				manifests.Add(1)
 				<-time.After(time.Minute)

@@ -20,6 +20,7 @@ import (
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 const mirror = "old"
@@ -225,7 +226,7 @@ func TestNextControllerFinishesAResync(t *testing.T) {
 		files, source := vfs.NewMem(0), sourceTopic("orders")
 		old, err := start(t, files).create("orders", 1, nil)
 		must.Succeed(t, err)
-		p := start(t, vfs.NewFault(files, func(op vfs.Op) error {
+		p := start(t, faultfs.NewFault(files, func(op vfs.Op) error {
 			if op.Kind == vfs.OpMkdir && strings.HasPrefix(op.Path, "orders") {
 				return syscall.EIO
 			}

@@ -22,6 +22,7 @@ import (
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // members are the volumes of the tests here.
@@ -276,7 +277,7 @@ func TestVolumeThatHangsBlocksNoRequest(t *testing.T) {
 		must.Succeed(t, err)
 		thawed := make(chan struct{})
 		hanging := false
-		hung, err := storage.OpenVolume(vfs.NewFault(p.files["premium"], func(vfs.Op) error {
+		hung, err := storage.OpenVolume(faultfs.NewFault(p.files["premium"], func(vfs.Op) error {
 			if hanging {
 				<-thawed
 			}
@@ -310,7 +311,7 @@ func TestOfflineVolumeCostsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := startPooled(t)
 		var calls atomic.Int64
-		counted, err := storage.OpenVolume(vfs.NewFault(p.files["premium"], func(vfs.Op) error {
+		counted, err := storage.OpenVolume(faultfs.NewFault(p.files["premium"], func(vfs.Op) error {
 			calls.Add(1)
 			return nil
 		}), storage.VolumeOptions{ClusterID: "cluster", ID: "premium"})

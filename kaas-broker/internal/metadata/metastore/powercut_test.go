@@ -5,13 +5,13 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestAcknowledgedChangesSurviveAPowerCut(t *testing.T) {
 	base := rand.Uint64()
 	t.Logf("seed %d", base)
-	crash := vfs.NewCrash(0)
+	crash := faultfs.NewCrash(0)
 	p := start(t, crash)
 	kept, err := p.create("kept", 2, nil)
 	must.Succeed(t, err)
@@ -21,9 +21,9 @@ func TestAcknowledgedChangesSurviveAPowerCut(t *testing.T) {
 	must.Succeed(t, p.set("kept", "retention.ms", "7"))
 	must.Succeed(t, p.remove("gone"))
 	for seed := range uint64(20) {
-		choice := vfs.SurviveSeeded(base + seed)
+		choice := faultfs.SurviveSeeded(base + seed)
 		if seed == 0 {
-			choice = vfs.SurviveNone
+			choice = faultfs.SurviveNone
 		}
 		q := start(t, crash.PowerCut(choice))
 		topic := q.topic(t, "kept")

@@ -6,10 +6,11 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func TestVolumeThatIgnoresCaseRefusesOnlyTheCollision(t *testing.T) {
-	p := start(t, vfs.NewFault(vfs.NewMem(64<<20), func(op vfs.Op) error {
+	p := start(t, faultfs.NewFault(vfs.NewMem(64<<20), func(op vfs.Op) error {
 		if op.Kind == vfs.OpMkdir && op.Name == "Orders" {
 			return vfs.ErrName // as APFS does beside "orders"
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/restore"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 func settings(t *testing.T) *config.Config {
@@ -125,21 +126,21 @@ const stride = 7
 
 func TestPowerCutsLeaveARestoreRepeatable(t *testing.T) {
 	t.Parallel()
-	source, crash := makeSnapshot(t), vfs.NewCrash(0)
+	source, crash := makeSnapshot(t), faultfs.NewCrash(0)
 	var mutex sync.Mutex
 	var cuts []vfs.FS
 	calls := 0
-	must.Succeed(t, run(t, source, vfs.NewFault(crash, func(op vfs.Op) error {
+	must.Succeed(t, run(t, source, faultfs.NewFault(crash, func(op vfs.Op) error {
 		mutex.Lock()
 		defer mutex.Unlock()
 		if op.Kind.Mutating() && op.After {
 			if calls++; calls%stride == 0 || op.Kind == vfs.OpRename && op.NewName == clusterdir.IdentityName {
-				cuts = append(cuts, crash.PowerCut(vfs.SurviveSeeded(uint64(calls))))
+				cuts = append(cuts, crash.PowerCut(faultfs.SurviveSeeded(uint64(calls))))
 			}
 		}
 		return nil
 	})))
-	last := crash.PowerCut(vfs.SurviveNone)
+	last := crash.PowerCut(faultfs.SurviveNone)
 	if _, finished := started(t, last); !finished || len(cuts) < 10 {
 		t.Fatalf("after %d cuts, the end of the restore is not durable", len(cuts))
 	}
@@ -154,7 +155,7 @@ func TestPowerCutsLeaveARestoreRepeatable(t *testing.T) {
 func TestARestoreContinuesAfterTheTargetWasFull(t *testing.T) {
 	t.Parallel()
 	source, target := makeSnapshot(t), vfs.NewMem(0)
-	err := run(t, source, vfs.NewFault(target, func(op vfs.Op) error {
+	err := run(t, source, faultfs.NewFault(target, func(op vfs.Op) error {
 		if op.Kind == vfs.OpWriteAt && strings.Contains(op.Path, "orders") {
 			return syscall.ENOSPC
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
@@ -51,7 +52,7 @@ func (w *world) broker(name string) *broker {
 	}
 	for _, volume := range []string{firstVolume, secondVolume} {
 		client := w.servers[volume].Client(name)
-		disk := vfs.NewFault(client.Process(name), func(op vfs.Op) error { return b.hook(volume, op) })
+		disk := faultfs.NewFault(client.Process(name), func(op vfs.Op) error { return b.hook(volume, op) })
 		b.clients = append(b.clients, client)
 		b.volumes[volume], err = storage.OpenVolume(sizedFS{disk, b}, storage.VolumeOptions{ClusterID: "c", ID: volume, Slots: w.slots})
 		if err != nil {

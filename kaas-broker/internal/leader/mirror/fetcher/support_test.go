@@ -32,6 +32,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // bench is a fetcher whose files, network and time are virtual.
@@ -54,7 +55,7 @@ func runOn(t *testing.T, volumeBytes, reserveBytes int64, test func(b *bench)) {
 		b := &bench{T: t, network: memnet.New(), catalog: catalog.New(), policy: policy.New()}
 		engine, err := storage.NewEngine(storage.Options{RetentionInterval: -1, CompactionInterval: -1})
 		must.Succeed(b.T, err)
-		b.volume, err = storage.OpenVolume(vfs.NewFault(vfs.NewMem(volumeBytes), func(op vfs.Op) error {
+		b.volume, err = storage.OpenVolume(faultfs.NewFault(vfs.NewMem(volumeBytes), func(op vfs.Op) error {
 			if hook := b.onSync.Load(); hook != nil && op.Kind == vfs.OpSync && !op.After {
 				return (*hook)(op.Path + "/")
 			}

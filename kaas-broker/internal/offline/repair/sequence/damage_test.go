@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // damage leaves out the undetectable losses of docs/concepts/guarantees.md.
@@ -92,9 +93,9 @@ func (w *world) spoil(names ...string) {
 // interrupt runs a command, and goes back to what a power cut during it would have left.
 func (w *world) interrupt(command func()) {
 	var mutex sync.Mutex
-	var image *vfs.Crash
-	disk, syncs, survives := w.disk, w.random.IntN(24), vfs.SurviveSeeded(w.random.Uint64())
-	w.boot(vfs.NewFault(disk, func(op vfs.Op) error {
+	var image *faultfs.Crash
+	disk, syncs, survives := w.disk, w.random.IntN(24), faultfs.SurviveSeeded(w.random.Uint64())
+	w.boot(faultfs.NewFault(disk, func(op vfs.Op) error {
 		mutex.Lock()
 		defer mutex.Unlock()
 		if !op.After && (op.Kind == vfs.OpSync || op.Kind == vfs.OpSyncDir) {

@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // What an operator reads in the output of kaas repair-volumes.
@@ -22,7 +23,7 @@ var (
 )
 
 type backup struct {
-	disk      *vfs.Crash
+	disk      *faultfs.Crash
 	expected  map[int64]expectation
 	next      int64
 	following bool
@@ -33,7 +34,7 @@ type backup struct {
 func (w *world) takeBackup() {
 	synctest.Wait()
 	w.Log("backup")
-	w.backup = backup{w.disk.PowerCut(vfs.SurviveAll), maps.Clone(w.ledger.expected), w.ledger.next, w.following, w.backup.diverged}
+	w.backup = backup{w.disk.PowerCut(faultfs.SurviveAll), maps.Clone(w.ledger.expected), w.ledger.next, w.following, w.backup.diverged}
 	w.ledger.deleted = 0
 }
 
@@ -86,7 +87,7 @@ func (w *world) rollBack(recovers bool) {
 	if w.config.Remote.Enabled {
 		l.deleteBelow(l.deleted)
 	}
-	w.disk, w.following = w.backup.disk.PowerCut(vfs.SurviveAll), w.backup.following
+	w.disk, w.following = w.backup.disk.PowerCut(faultfs.SurviveAll), w.backup.following
 	w.boot(w.disk)
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 const (
@@ -34,7 +35,7 @@ type world struct {
 
 	random *rand.Rand
 	config storage.Config
-	disk   *vfs.Crash
+	disk   *faultfs.Crash
 	store  remote.Store
 
 	engine *storage.Engine
@@ -54,7 +55,7 @@ type kind struct{ tiered, compacted, mirror bool }
 
 func newWorld(t *testing.T, random *rand.Rand, k kind, segmentBytes int64) *world {
 	w := &world{
-		T: t, random: random, config: storage.DefaultLogConfig(), disk: vfs.NewCrash(0), store: remote.NewFS(vfs.NewMem(0)),
+		T: t, random: random, config: storage.DefaultLogConfig(), disk: faultfs.NewCrash(0), store: remote.NewFS(vfs.NewMem(0)),
 		following: k.mirror, ledger: ledger{expected: map[int64]expectation{}},
 	}
 	c := &w.config
@@ -91,7 +92,7 @@ func (w *world) stop(clean bool) {
 		must.Succeed(w.T, w.log.Handover(w.Context()))
 	}
 	synctest.Wait()
-	w.disk = w.disk.PowerCut(vfs.SurviveAll)
+	w.disk = w.disk.PowerCut(faultfs.SurviveAll)
 	w.boot(w.disk)
 }
 

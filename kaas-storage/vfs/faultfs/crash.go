@@ -1,10 +1,13 @@
-package vfs
+package faultfs
 
 import (
 	"maps"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/internal/memtree"
 )
 
 // Crash is a memory file system that tracks which changes would survive a power cut. It behaves
@@ -22,41 +25,49 @@ import (
 // A file costs whole blocks of 4 KiB, preallocated ones included.
 // Durable content is kept apart from the live one and does not count against the budget.
 type Crash struct {
-	mem *Mem
+	mem *vfs.Mem
 
 	// mu guards every shadow. It comes after the locks of Mem.
 	mu       sync.Mutex
 	sequence int64
-	moves    *pendingMoves // a map would make this released type incomparable
+	// moves are the renames between two directories that are not durable yet.
+	moves map[memtree.Node]*change
 }
-
-// pendingMoves are the renames between two directories that are not durable yet.
-type pendingMoves struct{ byChild map[memNode]*change }
 
 // NewCrash makes an empty file system of the given size in bytes (see NewMem).
 func NewCrash(budgetBytes int64) *Crash {
-	c := &Crash{mem: NewMem(budgetBytes), moves: &pendingMoves{map[memNode]*change{}}}
-	c.mem.root.shadow = newShadowDir()
-	c.mem.journal, c.mem.space.blocks = c, true
+	c := &Crash{mem: vfs.NewMem(budgetBytes), moves: map[memtree.Node]*change{}}
+	c.mem.Root.Shadow = newShadowDir()
+	c.mem.Journal = journal{c}
+	c.mem.Space.Blocks = true
 	return c
 }
 
-// OpenDir implements FS.
-func (c *Crash) OpenDir(path string) (Dir, error) { return c.mem.OpenDir(path) }
+// OpenDir implements vfs.FS.
+func (c *Crash) OpenDir(path string) (vfs.Dir, error) { return c.mem.OpenDir(path) }
 
-// MkdirAll implements FS.
+// MkdirAll implements vfs.FS.
 func (c *Crash) MkdirAll(path string) error { return c.mem.MkdirAll(path) }
 
-// Usage implements FS.
-func (c *Crash) Usage() (Usage, error) { return c.mem.Usage() }
+// Usage implements vfs.FS.
+func (c *Crash) Usage() (vfs.Usage, error) { return c.mem.Usage() }
 
 // Close does nothing, as with Mem.
 func (c *Crash) Close() error { return nil }
 
+// SetLimits is like vfs.Mem.SetLimits. PowerCut passes the limits on.
+func (c *Crash) SetLimits(l vfs.Limits) { c.mem.SetLimits(l) }
+
+// journal records the changes of the Mem of a Crash. It implements memtree.Journal.
+type journal struct{ *Crash }
+
+func dirShadow(d *memtree.Dir) *shadowDir    { return d.Shadow.(*shadowDir) }
+func fileShadow(f *memtree.File) *shadowFile { return f.Shadow.(*shadowFile) }
+
 // shadowDir is the durable state of a directory, and its changes since. Entries are live nodes, of
 // which only the shadows count.
 type shadowDir struct {
-	entries  map[string]memNode
+	entries  map[string]memtree.Node
 	pending  []*change
 	modified time.Time
 }
@@ -64,14 +75,14 @@ type shadowDir struct {
 // shadowFile is the durable state of a file, and the writes since.
 type shadowFile struct {
 	path, name string
-	content    chunks
+	content    memtree.Content
 	pending    []*change
 	liveSize   int64
 	modified   time.Time
 }
 
 func newShadowDir() *shadowDir {
-	return &shadowDir{entries: make(map[string]memNode), modified: time.Now()}
+	return &shadowDir{entries: make(map[string]memtree.Node), modified: time.Now()}
 }
 
 // change is one unsynced change. Those of files have data, those of directories a child.
@@ -80,9 +91,9 @@ type change struct {
 	kind                ChangeKind
 	path, name, newName string
 
-	child memNode
+	child memtree.Node
 
-	file *memFile
+	file *memtree.File
 	off  int64
 	data []byte
 	// growsTo is the file's new size in bytes, zero if the write did not change it.
@@ -90,26 +101,26 @@ type change struct {
 	// shrinksTo is the file's new size in bytes after a truncation.
 	shrinksTo int64
 
-	dir *memDir
+	dir *memtree.Dir
 	// from is the directory that a renamed child has left, if that is not dir. The change is then
 	// pending in both.
-	from *memDir
+	from *memtree.Dir
 	// links are the other names that a renamed file has in these directories.
-	links map[*memDir][]string
+	links map[*memtree.Dir][]string
 }
 
 // unlimited is the budget of durable content.
-func unlimited() *budget { return &budget{blocks: true} }
+func unlimited() *memtree.Budget { return &memtree.Budget{Blocks: true} }
 
 func (c *Crash) nextLocked() int64 {
 	c.sequence++
 	return c.sequence
 }
 
-func (c *Crash) wrote(file *memFile, p []byte, off int64) {
+func (c journal) Wrote(file *memtree.File, p []byte, off int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	shadow := file.shadow
+	shadow := fileShadow(file)
 	written := &change{
 		sequence: c.nextLocked(), kind: ChangeWrite, path: shadow.path, name: shadow.name,
 		file: file, off: off, data: slices.Clone(p),
@@ -121,87 +132,87 @@ func (c *Crash) wrote(file *memFile, p []byte, off int64) {
 	shadow.pending = append(shadow.pending, written)
 }
 
-func (c *Crash) truncated(file *memFile, size int64) {
+func (c journal) Truncated(file *memtree.File, size int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	shadow := file.shadow
+	shadow := fileShadow(file)
 	shadow.liveSize, shadow.modified = size, time.Now()
 	shadow.pending = append(shadow.pending, &change{
 		sequence: c.nextLocked(), kind: ChangeTruncate, path: shadow.path, name: shadow.name, file: file, shrinksTo: size,
 	})
 }
 
-func (c *Crash) syncedFile(file *memFile) {
+func (c journal) SyncedFile(file *memtree.File) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, changed := range file.shadow.pending {
+	for _, changed := range fileShadow(file).pending {
 		if changed.kind == ChangeTruncate {
-			changed.applyTruncation(&file.shadow.content)
+			changed.applyTruncation(&fileShadow(file).content)
 			continue
 		}
-		changed.applyData(&file.shadow.content, 0, int64(len(changed.data)))
+		changed.applyData(&fileShadow(file).content, 0, int64(len(changed.data)))
 	}
-	file.shadow.pending = nil
+	fileShadow(file).pending = nil
 }
 
 // applyData writes a part of the change. It cannot fail: the same write has
 // succeeded on the live file, and durable content has no budget.
-func (c *change) applyData(content *chunks, from, to int64) {
-	_, _ = content.writeAt(unlimited(), c.data[from:to], c.off+from)
+func (c *change) applyData(content *memtree.Content, from, to int64) {
+	_, _ = content.WriteAt(unlimited(), c.data[from:to], c.off+from)
 }
 
 // applyTruncation truncates content, which may already be shorter if earlier growth was lost.
-func (c *change) applyTruncation(content *chunks) {
-	if c.shrinksTo < content.size {
-		content.truncate(unlimited(), c.shrinksTo)
+func (c *change) applyTruncation(content *memtree.Content) {
+	if c.shrinksTo < content.Size {
+		content.Truncate(unlimited(), c.shrinksTo)
 	}
 }
 
-func (c *Crash) linked(dir *memDir, path, name string, child memNode) {
+func (c journal) Linked(dir *memtree.Dir, path, name string, child memtree.Node) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	kind := ChangeMkdir
 	switch node := child.(type) {
-	case *memDir:
-		node.shadow = newShadowDir()
-	case *memFile:
+	case *memtree.Dir:
+		node.Shadow = newShadowDir()
+	case *memtree.File:
 		kind = ChangeCreate
-		if node.shadow == nil { // or it is a further link
-			node.shadow = &shadowFile{path: path, name: name, modified: time.Now()}
+		if node.Shadow == nil { // or it is a further link
+			node.Shadow = &shadowFile{path: path, name: name, modified: time.Now()}
 		}
 	}
 	c.changedLocked(dir, &change{kind: kind, path: path, name: name, child: child})
 }
 
-func (c *Crash) unlinked(dir *memDir, path, name string, child memNode) {
+func (c journal) Unlinked(dir *memtree.Dir, path, name string, child memtree.Node) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	kind := ChangeRmdir
-	if _, isFile := child.(*memFile); isFile {
+	if _, isFile := child.(*memtree.File); isFile {
 		kind = ChangeRemove
 	}
 	c.changedLocked(dir, &change{kind: kind, path: path, name: name, child: child})
 }
 
-func (c *Crash) renamed(from, to *memDir, path, oldName, newName string, child memNode) {
+func (c journal) Renamed(from, to *memtree.Dir, path, oldName, newName string, child memtree.Node) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	changed := &change{kind: ChangeRename, path: path, name: oldName, newName: newName, child: child}
-	if file, isFile := child.(*memFile); isFile {
-		file.shadow.name = newName
-		if file.links > 1 {
-			changed.links = map[*memDir][]string{from: from.namesOf(file), to: to.namesOf(file)}
+	if file, isFile := child.(*memtree.File); isFile {
+		fileShadow(file).name = newName
+		if file.Links > 1 {
+			changed.links = map[*memtree.Dir][]string{from: namesOf(from, file), to: namesOf(to, file)}
 		}
 	}
 	c.changedLocked(to, changed)
 	if from != to {
-		changed.from, c.moves.byChild[child] = from, changed
-		from.shadow.modified, from.shadow.pending = time.Now(), append(from.shadow.pending, changed)
+		changed.from, c.moves[child] = from, changed
+		dirShadow(from).modified, dirShadow(from).pending = time.Now(), append(dirShadow(from).pending, changed)
 	}
 }
 
-func (d *memDir) namesOf(file *memFile) (names []string) {
-	for name, node := range d.entries {
+func namesOf(d *memtree.Dir, file *memtree.File) (names []string) {
+	for name, node := range d.Entries {
 		if node == file {
 			names = append(names, name)
 		}
@@ -209,16 +220,16 @@ func (d *memDir) namesOf(file *memFile) (names []string) {
 	return names
 }
 
-func (c *Crash) changedLocked(dir *memDir, changed *change) {
-	if move := c.moves.byChild[changed.child]; move != nil {
+func (c *Crash) changedLocked(dir *memtree.Dir, changed *change) {
+	if move := c.moves[changed.child]; move != nil {
 		c.persistLocked(move.dir, move) // or the child could survive in two directories
 	}
 	changed.sequence, changed.dir = c.nextLocked(), dir
-	dir.shadow.modified = time.Now()
-	dir.shadow.pending = append(dir.shadow.pending, changed)
+	dirShadow(dir).modified = time.Now()
+	dirShadow(dir).pending = append(dirShadow(dir).pending, changed)
 }
 
-func (c *Crash) syncedDir(dir *memDir) {
+func (c journal) SyncedDir(dir *memtree.Dir) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.persistLocked(dir, nil)
@@ -226,13 +237,13 @@ func (c *Crash) syncedDir(dir *memDir) {
 
 // persistLocked makes the pending changes of a directory durable up to one of them, or all of them
 // for nil.
-func (c *Crash) persistLocked(dir *memDir, until *change) {
-	for len(dir.shadow.pending) > 0 {
-		changed := dir.shadow.pending[0]
-		dir.shadow.pending = dir.shadow.pending[1:]
-		changed.applyEntry(dir, dir.shadow.entries)
-		if c.moves.byChild[changed.child] == changed {
-			delete(c.moves.byChild, changed.child)
+func (c *Crash) persistLocked(dir *memtree.Dir, until *change) {
+	for len(dirShadow(dir).pending) > 0 {
+		changed := dirShadow(dir).pending[0]
+		dirShadow(dir).pending = dirShadow(dir).pending[1:]
+		changed.applyEntry(dir, dirShadow(dir).entries)
+		if c.moves[changed.child] == changed {
+			delete(c.moves, changed.child)
 			other := changed.from
 			if other == dir {
 				other = changed.dir
@@ -243,11 +254,11 @@ func (c *Crash) persistLocked(dir *memDir, until *change) {
 			return
 		}
 	}
-	dir.shadow.pending = nil
+	dirShadow(dir).pending = nil
 }
 
 // applyEntry applies a directory change. Earlier changes may have been lost.
-func (c *change) applyEntry(dir *memDir, entries map[string]memNode) {
+func (c *change) applyEntry(dir *memtree.Dir, entries map[string]memtree.Node) {
 	switch c.kind {
 	case ChangeCreate, ChangeMkdir:
 		entries[c.name] = c.child
@@ -258,7 +269,7 @@ func (c *change) applyEntry(dir *memDir, entries map[string]memNode) {
 	case ChangeRename:
 		// An earlier rename of the same file may not have survived: the
 		// file must not end up with two names.
-		maps.DeleteFunc(entries, func(name string, node memNode) bool {
+		maps.DeleteFunc(entries, func(name string, node memtree.Node) bool {
 			return node == c.child && !slices.Contains(c.links[dir], name)
 		})
 		if dir == c.dir {

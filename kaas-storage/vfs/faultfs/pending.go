@@ -1,9 +1,11 @@
-package vfs
+package faultfs
 
 import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/internal/memtree"
 )
 
 // ChangeKind says what an unsynced change is.
@@ -65,7 +67,7 @@ type survivor struct {
 // pendingLocked returns the unsynced changes that could still become durable, oldest first. It
 // leaves out files that no surviving name can lead to.
 func (c *Crash) pendingLocked() []survivor {
-	changes := reachable(c.mem.root, nil)
+	changes := reachable(c.mem.Root, nil)
 	slices.SortFunc(changes, func(a, b *change) int { return cmp.Compare(a.sequence, b.sequence) })
 	var all []survivor
 	for number, changed := range changes {
@@ -74,23 +76,23 @@ func (c *Crash) pendingLocked() []survivor {
 	return all
 }
 
-func reachable(node memNode, changes []*change) []*change {
-	return collect(node, changes, make(map[memNode]bool))
+func reachable(node memtree.Node, changes []*change) []*change {
+	return collect(node, changes, make(map[memtree.Node]bool))
 }
 
-func collect(node memNode, changes []*change, seen map[memNode]bool) []*change {
+func collect(node memtree.Node, changes []*change, seen map[memtree.Node]bool) []*change {
 	if seen[node] {
 		return changes
 	}
 	seen[node] = true
 	switch node := node.(type) {
-	case *memFile:
-		return append(changes, node.shadow.pending...)
-	case *memDir:
-		for _, child := range node.shadow.entries {
+	case *memtree.File:
+		return append(changes, fileShadow(node).pending...)
+	case *memtree.Dir:
+		for _, child := range dirShadow(node).entries {
 			changes = collect(child, changes, seen)
 		}
-		for _, changed := range node.shadow.pending {
+		for _, changed := range dirShadow(node).pending {
 			if changed.dir == node { // a move is listed once
 				changes = append(collect(changed.child, changes, seen), changed)
 			}

@@ -1,15 +1,17 @@
-package vfs
+package faultfs
+
+import "github.com/kaas-rs/kaas/kaas-storage/vfs"
 
 // faultCache is the Cache of a file of a Fault. To the hook, a direct read is an OpReadAt.
 type faultCache struct {
-	Cache
+	vfs.Cache
 
 	file *faultFile
 }
 
 // Cache is for CacheOf.
-func (f *faultFile) Cache() Cache {
-	if inner := CacheOf(f.inner); inner != nil {
+func (f *faultFile) Cache() vfs.Cache {
+	if inner := vfs.CacheOf(f.inner); inner != nil {
 		return faultCache{inner, f}
 	}
 	return nil

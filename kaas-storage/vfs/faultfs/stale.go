@@ -1,10 +1,12 @@
-package vfs
+package faultfs
 
 import (
 	"errors"
 	"path"
 	"sync/atomic"
 	"syscall"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // Staleness is a way in which the client of a shared file system hides the removal of a claim.
@@ -31,19 +33,19 @@ const (
 // as OS does, against a model of that client's cache. Several may share the file system below.
 type Stale struct {
 	inner     *Fault
-	check     ClaimCheck
+	check     vfs.ClaimCheck
 	staleness atomic.Uint32
 }
 
 // NewStale returns a Coherent client of a file system, which Close closes too. CheckAuto is the
 // strongest check, as for any unknown mount.
-func NewStale(inner FS, check ClaimCheck) *Stale {
-	if check == CheckAuto {
-		check = strongestCheck
+func NewStale(inner vfs.FS, check vfs.ClaimCheck) *Stale {
+	if check == vfs.CheckAuto {
+		check = vfs.CheckSetxattr
 	}
 	s := &Stale{check: check}
-	s.inner = NewFault(inner, func(op Op) error {
-		closes := op.Kind == OpCloseDir || op.Kind == OpCloseClaim || op.Kind == OpCloseFile
+	s.inner = NewFault(inner, func(op vfs.Op) error {
+		closes := op.Kind == vfs.OpCloseDir || op.Kind == vfs.OpCloseClaim || op.Kind == vfs.OpCloseFile
 		if s.is(Evicted) && !op.After && !closes {
 			return syscall.ENOENT
 		}
@@ -57,19 +59,19 @@ func (s *Stale) Set(staleness Staleness) { s.staleness.Store(uint32(staleness)) 
 
 func (s *Stale) is(staleness Staleness) bool { return s.staleness.Load() == uint32(staleness) }
 
-// OpenDir implements FS.
-func (s *Stale) OpenDir(path string) (Dir, error) { return s.dir(s.inner.OpenDir(path)) }
+// OpenDir implements vfs.FS.
+func (s *Stale) OpenDir(path string) (vfs.Dir, error) { return s.dir(s.inner.OpenDir(path)) }
 
-// MkdirAll implements FS.
+// MkdirAll implements vfs.FS.
 func (s *Stale) MkdirAll(path string) error { return s.inner.MkdirAll(path) }
 
-// Usage implements FS.
-func (s *Stale) Usage() (Usage, error) { return s.inner.Usage() }
+// Usage implements vfs.FS.
+func (s *Stale) Usage() (vfs.Usage, error) { return s.inner.Usage() }
 
-// Close implements FS.
+// Close implements vfs.FS.
 func (s *Stale) Close() error { return s.inner.Close() }
 
-func (s *Stale) dir(dir Dir, err error) (Dir, error) {
+func (s *Stale) dir(dir vfs.Dir, err error) (vfs.Dir, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -77,14 +79,16 @@ func (s *Stale) dir(dir Dir, err error) (Dir, error) {
 }
 
 type staleDir struct {
-	Dir
+	vfs.Dir
 
 	client *Stale
 }
 
-func (d *staleDir) OpenDir(name string) (Dir, error) { return d.client.dir(d.Dir.OpenDir(name)) }
+func (d *staleDir) Unwrap() vfs.Dir { return d.Dir }
 
-func (d *staleDir) Hold(name string) (Claim, error) {
+func (d *staleDir) OpenDir(name string) (vfs.Dir, error) { return d.client.dir(d.Dir.OpenDir(name)) }
+
+func (d *staleDir) Hold(name string) (vfs.Claim, error) {
 	claim, err := d.Dir.Hold(name)
 	if err != nil {
 		return nil, err
@@ -94,15 +98,15 @@ func (d *staleDir) Hold(name string) (Claim, error) {
 
 // staleClaim embeds the claim as the server sees it.
 type staleClaim struct {
-	Claim
+	vfs.Claim
 
 	client *Stale
 	path   string
 }
 
-func (c *staleClaim) Check() error { return c.client.check.run(c, c.path) }
+func (c *staleClaim) Check() error { return c.client.check.Run(c, c.path) }
 
-func (c *staleClaim) Parent() (Dir, error) {
+func (c *staleClaim) Parent() (vfs.Dir, error) {
 	if err := c.Check(); err != nil {
 		return nil, err
 	}
@@ -111,13 +115,13 @@ func (c *staleClaim) Parent() (Dir, error) {
 
 // ask returns the server's answer, or ifRemoved for a claim that is gone.
 func (c *staleClaim) ask(ifRemoved error) error {
-	if err := c.Claim.Check(); !errors.Is(err, ErrUnlinked) {
+	if err := c.Claim.Check(); !errors.Is(err, vfs.ErrUnlinked) {
 		return err
 	}
 	return ifRemoved
 }
 
-func (c *staleClaim) setattr() error {
+func (c *staleClaim) Setattr() error {
 	switch {
 	case c.client.is(SoftTimeout):
 		return pathError("check", c.path, "", syscall.ETIMEDOUT)
@@ -129,14 +133,14 @@ func (c *staleClaim) setattr() error {
 	return c.ask(syscall.ESTALE)
 }
 
-func (c *staleClaim) setxattr() error {
+func (c *staleClaim) Setxattr() error {
 	if c.client.is(Trash) {
 		return c.ask(nil)
 	}
 	return c.ask(syscall.ENOENT)
 }
 
-func (c *staleClaim) statx() (links uint32, err error) {
+func (c *staleClaim) Statx() (links uint32, err error) {
 	if c.client.is(Coherent) {
 		return 2, c.ask(syscall.ESTALE)
 	}

@@ -1,4 +1,4 @@
-package vfs_test
+package faultfs_test
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // tree describes everything below a directory: "dir/", "file=content".
@@ -31,13 +32,13 @@ func tree(t testing.TB, dir vfs.Dir, prefix string) []string {
 	return all
 }
 
-func after(t testing.TB, crash *vfs.Crash, choose vfs.Choice) string {
+func after(t testing.TB, crash *faultfs.Crash, choose faultfs.Choice) string {
 	t.Helper()
 	return strings.Join(tree(t, openDir(t, crash.PowerCut(choose), "."), ""), " ")
 }
 
 // outcomes returns what a power cut can leave, over all subsets.
-func outcomes(t testing.TB, crash *vfs.Crash) []string {
+func outcomes(t testing.TB, crash *faultfs.Crash) []string {
 	t.Helper()
 	count := len(crash.Pending())
 	if count > 12 {
@@ -45,7 +46,7 @@ func outcomes(t testing.TB, crash *vfs.Crash) []string {
 	}
 	seen := make(map[string]bool)
 	for subset := range 1 << count {
-		seen[after(t, crash, func(pending []vfs.Pending) []bool {
+		seen[after(t, crash, func(pending []faultfs.Pending) []bool {
 			survive := make([]bool, len(pending))
 			for i := range survive {
 				survive[i] = subset>>i&1 == 1
@@ -185,18 +186,18 @@ func synced(t testing.TB, dir vfs.Dir, name, content string) vfs.File {
 func TestPowerCutOutcomes(t *testing.T) {
 	for _, test := range crashCases() {
 		t.Run(test.name, func(t *testing.T) {
-			crash := vfs.NewCrash(0)
+			crash := faultfs.NewCrash(0)
 			dir := openDir(t, crash, ".")
 			test.run(t, dir)
-			nothing := after(t, crash, vfs.SurviveNone)
+			nothing := after(t, crash, faultfs.SurviveNone)
 			if got := outcomes(t, crash); !slices.Equal(got, test.want) {
 				t.Errorf("outcomes are %q, want %q", got, test.want)
 			}
-			if got := after(t, crash, vfs.SurviveNone); got != nothing {
+			if got := after(t, crash, faultfs.SurviveNone); got != nothing {
 				t.Errorf("other cuts have changed %q to %q", nothing, got)
 			}
 			live := strings.Join(tree(t, dir, ""), " ")
-			if got := after(t, crash, vfs.SurviveAll); got != live {
+			if got := after(t, crash, faultfs.SurviveAll); got != live {
 				t.Errorf("if all survives there is %q instead of %q", got, live)
 			}
 		})
@@ -204,7 +205,7 @@ func TestPowerCutOutcomes(t *testing.T) {
 }
 
 func TestPendingDescribesChanges(t *testing.T) {
-	crash := vfs.NewCrash(0)
+	crash := faultfs.NewCrash(0)
 	must.Succeed(t, crash.MkdirAll("d"))
 	dir := openDir(t, crash, "d")
 	file := create(t, dir, "f", strings.Repeat("x", 2000))
@@ -232,8 +233,8 @@ func TestPendingDescribesChanges(t *testing.T) {
 }
 
 func TestChoices(t *testing.T) {
-	pending := make([]vfs.Pending, 40)
-	count := func(choose vfs.Choice) (n int) {
+	pending := make([]faultfs.Pending, 40)
+	count := func(choose faultfs.Choice) (n int) {
 		for _, survives := range choose(pending) {
 			if survives {
 				n++
@@ -242,25 +243,25 @@ func TestChoices(t *testing.T) {
 		return n
 	}
 	for name, test := range map[string]struct {
-		choose vfs.Choice
+		choose faultfs.Choice
 		want   int
 	}{
-		"none": {vfs.SurviveNone, 0}, "all": {vfs.SurviveAll, 40},
-		"only": {vfs.SurviveOnly(3), 1}, "only beyond": {vfs.SurviveOnly(40), 0}, "only before": {vfs.SurviveOnly(-1), 0},
+		"none": {faultfs.SurviveNone, 0}, "all": {faultfs.SurviveAll, 40},
+		"only": {faultfs.SurviveOnly(3), 1}, "only beyond": {faultfs.SurviveOnly(40), 0}, "only before": {faultfs.SurviveOnly(-1), 0},
 	} {
 		if got := count(test.choose); got != test.want {
 			t.Errorf("%s: %d survive", name, got)
 		}
 	}
-	if !vfs.SurviveOnly(3)(pending)[3] {
+	if !faultfs.SurviveOnly(3)(pending)[3] {
 		t.Error("another one survives")
 	}
 	sizes := make(map[int]bool)
 	for seed := range uint64(32) {
-		if !slices.Equal(vfs.SurviveSeeded(seed)(pending), vfs.SurviveSeeded(seed)(pending)) {
+		if !slices.Equal(faultfs.SurviveSeeded(seed)(pending), faultfs.SurviveSeeded(seed)(pending)) {
 			t.Error("a seed gives two answers")
 		}
-		sizes[count(vfs.SurviveSeeded(seed))] = true
+		sizes[count(faultfs.SurviveSeeded(seed))] = true
 	}
 	if len(sizes) < 10 {
 		t.Errorf("sizes of seeded subsets are %v", sizes)
@@ -270,11 +271,11 @@ func TestChoices(t *testing.T) {
 // After a power cut everything is durable, usable and counted, and the cut file system is
 // unchanged.
 func TestAfterThePowerCut(t *testing.T) {
-	crash := vfs.NewCrash(1 << 20)
+	crash := faultfs.NewCrash(1 << 20)
 	dir := openDir(t, crash, ".")
 	synced(t, dir, "f", strings.Repeat("a", 5000))
 	create(t, dir, "g", "lost")
-	cut := crash.PowerCut(vfs.SurviveNone)
+	cut := crash.PowerCut(faultfs.SurviveNone)
 	if len(cut.Pending()) != 0 || len(crash.Pending()) == 0 {
 		t.Fatal("pending changes are on the wrong side")
 	}
@@ -288,11 +289,11 @@ func TestAfterThePowerCut(t *testing.T) {
 	}
 	_, err = file.WriteAt([]byte("b"), 5000)
 	must.Succeed(t, err)
-	if got := after(t, cut, vfs.SurviveNone); got != "f="+strings.Repeat("a", 5000) {
+	if got := after(t, cut, faultfs.SurviveNone); got != "f="+strings.Repeat("a", 5000) {
 		t.Errorf("second cut leaves %.20q", got)
 	}
 	must.Succeed(t, file.Sync())
-	if got := after(t, cut, vfs.SurviveNone); got != "f="+strings.Repeat("a", 5000)+"b" {
+	if got := after(t, cut, faultfs.SurviveNone); got != "f="+strings.Repeat("a", 5000)+"b" {
 		t.Errorf("third cut leaves %.20q", got)
 	}
 	if got := len(read(t, dir, "f")); got != 5000 {
@@ -306,13 +307,13 @@ func TestAfterThePowerCut(t *testing.T) {
 }
 
 func TestPowerCutKeepsWhatWasWritten(t *testing.T) {
-	crash := vfs.NewCrash(0)
+	crash := faultfs.NewCrash(0)
 	file := create(t, openDir(t, crash, "."), "f", "")
 	buffer := []byte("written")
 	_, err := file.WriteAt(buffer, 0)
 	must.Succeed(t, err)
 	copy(buffer, "changed")
-	if got := after(t, crash, vfs.SurviveAll); got != "f=written" {
+	if got := after(t, crash, faultfs.SurviveAll); got != "f=written" {
 		t.Errorf("left is %q", got)
 	}
 }

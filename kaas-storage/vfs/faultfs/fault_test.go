@@ -1,4 +1,4 @@
-package vfs_test
+package faultfs_test
 
 import (
 	"errors"
@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
 // recorder is a hook that remembers what it was told.
@@ -36,7 +37,7 @@ func (r *recorder) hook(op vfs.Op) error {
 
 func TestFaultDescribesOperations(t *testing.T) {
 	var seen recorder
-	fsys := vfs.NewFault(vfs.NewMem(0), seen.hook)
+	fsys := faultfs.NewFault(vfs.NewMem(0), seen.hook)
 	must.Succeed(t, fsys.MkdirAll("a"))
 	dir, err := fsys.OpenDir("a")
 	must.Succeed(t, err)
@@ -109,20 +110,20 @@ func changingCases() []faultCase {
 	}
 }
 
-func faultScene(t *testing.T, hook vfs.Hook) (inner *vfs.Crash, dir vfs.Dir) {
+func faultScene(t *testing.T, hook vfs.Hook) (inner *faultfs.Crash, dir vfs.Dir) {
 	t.Helper()
-	inner = vfs.NewCrash(0)
+	inner = faultfs.NewCrash(0)
 	plain := openDir(t, inner, ".")
 	must.Succeed(t, plain.Mkdir("dir"))
 	must.Succeed(t, create(t, plain, "file", "x").Close())
-	return inner, openDir(t, vfs.NewFault(inner, hook), ".")
+	return inner, openDir(t, faultfs.NewFault(inner, hook), ".")
 }
 
 func TestFaultBeforeAndAfter(t *testing.T) {
 	for _, test := range changingCases() {
 		for _, after := range []bool{false, true} {
 			t.Run(fmt.Sprint(test.kind, " after ", after), func(t *testing.T) {
-				inner, dir := faultScene(t, vfs.FailNth(1, on(test.kind, after), syscall.EIO))
+				inner, dir := faultScene(t, faultfs.FailNth(1, on(test.kind, after), syscall.EIO))
 				err := test.run(dir)
 				var pathError *fs.PathError
 				if !errors.Is(err, syscall.EIO) || !errors.As(err, &pathError) || pathError.Op != test.kind.String() {
@@ -160,7 +161,7 @@ func TestFaultOfReadingOperations(t *testing.T) {
 				if kind == vfs.OpOpenDir {
 					nth = 2 // the root comes first
 				}
-				_, dir := faultScene(t, vfs.FailNth(nth, on(kind, after), syscall.EIO))
+				_, dir := faultScene(t, faultfs.FailNth(nth, on(kind, after), syscall.EIO))
 				if err := run(dir); !errors.Is(err, syscall.EIO) {
 					t.Fatalf("error is %v", err)
 				}
@@ -168,7 +169,7 @@ func TestFaultOfReadingOperations(t *testing.T) {
 		}
 	}
 	t.Run("usage", func(t *testing.T) {
-		fsys := vfs.NewFault(vfs.NewMem(0), vfs.FailNth(1, nil, syscall.EIO))
+		fsys := faultfs.NewFault(vfs.NewMem(0), faultfs.FailNth(1, nil, syscall.EIO))
 		if _, err := fsys.Usage(); !errors.Is(err, syscall.EIO) {
 			t.Fatal(err)
 		}
@@ -192,7 +193,7 @@ func TestFaultLeavesNoHandleBehind(t *testing.T) {
 			inner := vfs.NewMem(1 << 20)
 			plain := openDir(t, inner, ".")
 			must.Succeed(t, create(t, plain, "f", "content").Close())
-			dir := openDir(t, vfs.NewFault(inner, vfs.FailNth(1, on(kind, after), syscall.EIO)), ".")
+			dir := openDir(t, faultfs.NewFault(inner, faultfs.FailNth(1, on(kind, after), syscall.EIO)), ".")
 			if file, err := dir.Open("f"); err == nil {
 				_ = file.Close()
 			}
@@ -220,7 +221,7 @@ func TestFaultShortWrite(t *testing.T) {
 						}
 						return nil
 					}
-					file, err := openDir(t, vfs.NewFault(inner, hook), ".").Create("f")
+					file, err := openDir(t, faultfs.NewFault(inner, hook), ".").Create("f")
 					must.Succeed(t, err)
 					written, err := call(file)
 					target := cause
@@ -240,7 +241,7 @@ func TestFaultShortWrite(t *testing.T) {
 }
 
 func TestFailNth(t *testing.T) {
-	hook := vfs.FailNth(3, on(vfs.OpMkdir, false), syscall.EIO)
+	hook := faultfs.FailNth(3, on(vfs.OpMkdir, false), syscall.EIO)
 	_, dir := faultScene(t, hook)
 	var failed []int
 	for i := range 5 {
@@ -280,7 +281,7 @@ func TestWriteFileAtomicFailing(t *testing.T) {
 	kinds := []vfs.OpKind{vfs.OpCreate, vfs.OpWriteAt, vfs.OpSync, vfs.OpCloseFile, vfs.OpRename}
 	for _, kind := range kinds {
 		t.Run(kind.String(), func(t *testing.T) {
-			inner, dir := faultScene(t, vfs.FailNth(1, on(kind, false), syscall.EIO))
+			inner, dir := faultScene(t, faultfs.FailNth(1, on(kind, false), syscall.EIO))
 			if err := vfs.WriteFileAtomic(dir, "file", []byte("new")); !errors.Is(err, syscall.EIO) {
 				t.Fatalf("error is %v", err)
 			}
@@ -293,7 +294,7 @@ func TestWriteFileAtomicFailing(t *testing.T) {
 		})
 	}
 	t.Run("rename reports late", func(t *testing.T) {
-		inner, dir := faultScene(t, vfs.FailNth(1, on(vfs.OpRename, true), syscall.EIO))
+		inner, dir := faultScene(t, faultfs.FailNth(1, on(vfs.OpRename, true), syscall.EIO))
 		err := vfs.WriteFileAtomic(dir, "file", []byte("new"))
 		if !errors.Is(err, syscall.EIO) || errors.Is(err, fs.ErrNotExist) {
 			t.Fatalf("error is %v", err)
@@ -303,7 +304,7 @@ func TestWriteFileAtomicFailing(t *testing.T) {
 		}
 	})
 	t.Run("directory sync", func(t *testing.T) {
-		_, dir := faultScene(t, vfs.FailNth(1, on(vfs.OpSyncDir, false), syscall.EIO))
+		_, dir := faultScene(t, faultfs.FailNth(1, on(vfs.OpSyncDir, false), syscall.EIO))
 		if err := vfs.WriteFileAtomic(dir, "file", []byte("new")); !errors.Is(err, syscall.EIO) {
 			t.Fatalf("error is %v", err)
 		}

@@ -1,9 +1,12 @@
-package vfs
+package faultfs
 
 import (
 	"maps"
 	"math/rand/v2"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/internal/memtree"
 )
 
 // Choice decides which unsynced changes survive a power cut: the answer's element
@@ -57,7 +60,7 @@ func (c *Crash) PowerCut(choose Choice) *Crash {
 	survivors := c.pendingLocked()
 	survive := choose(describe(survivors))
 	image := &crashImage{
-		entries: make(map[*memDir]map[string]memNode), content: make(map[*memFile]*chunks), files: make(map[*memFile]*memFile),
+		entries: make(map[*memtree.Dir]map[string]memtree.Node), content: make(map[*memtree.File]*memtree.Content), files: make(map[*memtree.File]*memtree.File),
 	}
 	for i, survivor := range survivors {
 		if i < len(survive) && survive[i] {
@@ -65,11 +68,10 @@ func (c *Crash) PowerCut(choose Choice) *Crash {
 		}
 	}
 	after := NewCrash(0)
-	image.fill(after.mem, after.mem.root, c.mem.root)
+	image.fill(after.mem, after.mem.Root, c.mem.Root)
 	// The mix of old and new file contents may exceed the limits, so these are set last.
-	c.mem.space.mu.Lock()
-	defer c.mem.space.mu.Unlock()
-	after.SetLimits(c.mem.space.limits)
+	limits, _, _ := c.mem.Space.State()
+	after.mem.Space.SetLimits(limits)
 	return after
 }
 
@@ -91,15 +93,15 @@ func describe(survivors []survivor) []Pending {
 // crashImage is the durable state with surviving changes applied: only what
 // they touch is copied into it.
 type crashImage struct {
-	entries map[*memDir]map[string]memNode
-	content map[*memFile]*chunks
-	files   map[*memFile]*memFile // the copies, which all links share
+	entries map[*memtree.Dir]map[string]memtree.Node
+	content map[*memtree.File]*memtree.Content
+	files   map[*memtree.File]*memtree.File // the copies, which all links share
 }
 
-func (image *crashImage) applyEntry(changed *change, dir *memDir) {
+func (image *crashImage) applyEntry(changed *change, dir *memtree.Dir) {
 	entries, ok := image.entries[dir]
 	if !ok {
-		entries = maps.Clone(dir.shadow.entries)
+		entries = maps.Clone(dirShadow(dir).entries)
 		image.entries[dir] = entries
 	}
 	changed.applyEntry(dir, entries)
@@ -115,13 +117,13 @@ func (image *crashImage) apply(s survivor) {
 	}
 	content, ok := image.content[s.change.file]
 	if !ok {
-		clone := s.change.file.shadow.content.clone()
+		clone := fileShadow(s.change.file).content.Clone()
 		content = &clone
 		image.content[s.change.file] = content
 	}
 	switch s.pending.Kind {
 	case ChangeGrow:
-		content.size = max(content.size, s.pending.Size)
+		content.Size = max(content.Size, s.pending.Size)
 		return
 	case ChangeTruncate:
 		s.change.applyTruncation(content)
@@ -133,40 +135,40 @@ func (image *crashImage) apply(s survivor) {
 }
 
 // fill copies a directory of the image into an empty one.
-func (image *crashImage) fill(mem *Mem, into, from *memDir) {
+func (image *crashImage) fill(mem *vfs.Mem, into, from *memtree.Dir) {
 	entries, ok := image.entries[from]
 	if !ok {
-		entries = from.shadow.entries
+		entries = dirShadow(from).entries
 	}
-	into.modified, into.shadow.modified = from.shadow.modified, from.shadow.modified
+	into.Modified, dirShadow(into).modified = dirShadow(from).modified, dirShadow(from).modified
 	for name, node := range entries {
-		_ = mem.space.take(nodeCost, 0) // there is no limit yet
+		_ = mem.Space.Take(memtree.NodeCost, 0) // there is no limit yet
 		switch node := node.(type) {
-		case *memDir:
-			_ = mem.space.take(0, 1)
-			child := newMemDir(time.Time{})
-			child.shadow = newShadowDir()
+		case *memtree.Dir:
+			_ = mem.Space.Take(0, 1)
+			child := memtree.NewDir(time.Time{})
+			child.Shadow = newShadowDir()
 			image.fill(mem, child, node)
-			into.entries[name], into.shadow.entries[name] = child, child
-		case *memFile:
+			into.Entries[name], dirShadow(into).entries[name] = child, child
+		case *memtree.File:
 			child := image.file(mem, node)
-			child.shadow.name = name
-			into.entries[name], into.shadow.entries[name] = child, child
+			fileShadow(child).name = name
+			into.Entries[name], dirShadow(into).entries[name] = child, child
 		}
 	}
 }
 
-func (image *crashImage) file(mem *Mem, from *memFile) *memFile {
+func (image *crashImage) file(mem *vfs.Mem, from *memtree.File) *memtree.File {
 	if linked := image.files[from]; linked != nil {
-		linked.links++
+		linked.Links++
 		return linked
 	}
 	content, ok := image.content[from]
 	if !ok {
-		content = &from.shadow.content
+		content = &fileShadow(from).content
 	}
-	_ = mem.space.take(content.allocated, 1)
-	shadow := &shadowFile{path: from.shadow.path, content: content.clone(), liveSize: content.size, modified: from.shadow.modified}
-	image.files[from] = &memFile{space: mem.space, links: 1, content: content.clone(), modified: shadow.modified, shadow: shadow}
+	_ = mem.Space.Take(content.Allocated, 1)
+	shadow := &shadowFile{path: fileShadow(from).path, content: content.Clone(), liveSize: content.Size, modified: fileShadow(from).modified}
+	image.files[from] = &memtree.File{Space: mem.Space, Links: 1, Content: content.Clone(), Modified: shadow.modified, Shadow: shadow}
 	return image.files[from]
 }

@@ -1,19 +1,21 @@
-package vfs
+package faultfs
 
 import (
 	"errors"
 	"os"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // faultFile is an opened file of a Fault.
 type faultFile struct {
 	fault *Fault
-	inner File
+	inner vfs.File
 	path  string
 }
 
-func (f *faultFile) op(kind OpKind, off, size int64) Op {
-	return Op{Kind: kind, Path: f.path, Name: f.inner.Name(), Offset: off, Size: size}
+func (f *faultFile) op(kind vfs.OpKind, off, size int64) vfs.Op {
+	return vfs.Op{Kind: kind, Path: f.path, Name: f.inner.Name(), Offset: off, Size: size}
 }
 
 func (f *faultFile) Name() string { return f.inner.Name() }
@@ -24,7 +26,7 @@ func (f *faultFile) OSFile() *os.File { return nil }
 func (f *faultFile) ReadAt(p []byte, off int64) (int, error) { return f.read(f.inner.ReadAt, p, off) }
 
 func (f *faultFile) read(call func([]byte, int64) (int, error), p []byte, off int64) (n int, err error) {
-	op := f.op(OpReadAt, off, int64(len(p)))
+	op := f.op(vfs.OpReadAt, off, int64(len(p)))
 	if err := f.fault.before(op); err != nil {
 		return 0, err
 	}
@@ -33,7 +35,7 @@ func (f *faultFile) read(call func([]byte, int64) (int, error), p []byte, off in
 }
 
 func (f *faultFile) WriteAt(p []byte, off int64) (int, error) {
-	n, err := f.write(f.op(OpWriteAt, off, int64(len(p))), func(size int64) (int64, error) {
+	n, err := f.write(f.op(vfs.OpWriteAt, off, int64(len(p))), func(size int64) (int64, error) {
 		n, err := f.inner.WriteAt(p[:size], off)
 		return int64(n), err
 	})
@@ -45,17 +47,17 @@ func (f *faultFile) WriteVec(bufs [][]byte, off int64) (int64, error) {
 	for _, buf := range bufs {
 		size += int64(len(buf))
 	}
-	return f.write(f.op(OpWriteVec, off, size), func(size int64) (int64, error) {
+	return f.write(f.op(vfs.OpWriteVec, off, size), func(size int64) (int64, error) {
 		return f.inner.WriteVec(firstBytes(bufs, size), off)
 	})
 }
 
 // write writes as many bytes as the hook allows. It returns the hook's short write error, unless
 // the write itself fails first.
-func (f *faultFile) write(op Op, call func(size int64) (int64, error)) (int64, error) {
+func (f *faultFile) write(op vfs.Op, call func(size int64) (int64, error)) (int64, error) {
 	size := op.Size
 	injected := f.fault.before(op)
-	var short ErrShortWrite
+	var short vfs.ErrShortWrite
 	if errors.As(injected, &short) {
 		size = max(0, min(size, short.N))
 	} else if injected != nil {
@@ -79,10 +81,10 @@ func firstBytes(bufs [][]byte, size int64) [][]byte {
 	return cut
 }
 
-func (f *faultFile) Sync() error { return f.fault.run(f.op(OpSync, 0, 0), f.inner.Sync) }
+func (f *faultFile) Sync() error { return f.fault.run(f.op(vfs.OpSync, 0, 0), f.inner.Sync) }
 
 func (f *faultFile) Size() (size int64, err error) {
-	err = f.fault.run(f.op(OpSize, 0, 0), func() (err error) {
+	err = f.fault.run(f.op(vfs.OpSize, 0, 0), func() (err error) {
 		size, err = f.inner.Size()
 		return err
 	})
@@ -91,28 +93,31 @@ func (f *faultFile) Size() (size int64, err error) {
 
 // Extend implements Extender where the wrapped file does.
 func (f *faultFile) Extend(off, size int64) error {
-	extender, can := f.inner.(Extender)
+	extender, can := f.inner.(vfs.Extender)
 	if !can {
-		return ErrNoPreallocation
+		return vfs.ErrNoPreallocation
 	}
-	return f.fault.run(f.op(OpExtend, off, size), func() error { return extender.Extend(off, size) })
+	return f.fault.run(f.op(vfs.OpExtend, off, size), func() error { return extender.Extend(off, size) })
 }
 
 // Preallocate implements Preallocator where the wrapped file does. The hook is not called.
 func (f *faultFile) Preallocate(off, size int64) error {
-	if reserving, can := f.inner.(Preallocator); can {
+	if reserving, can := f.inner.(vfs.Preallocator); can {
 		return reserving.Preallocate(off, size)
 	}
-	return ErrNoPreallocation
+	return vfs.ErrNoPreallocation
 }
 
 // Truncate implements Extender where the wrapped file does.
 func (f *faultFile) Truncate(size int64) error {
-	extender, can := f.inner.(Extender)
+	extender, can := f.inner.(vfs.Extender)
 	if !can {
-		return ErrNoPreallocation
+		return vfs.ErrNoPreallocation
 	}
-	return f.fault.run(f.op(OpTruncate, size, 0), func() error { return extender.Truncate(size) })
+	return f.fault.run(f.op(vfs.OpTruncate, size, 0), func() error { return extender.Truncate(size) })
 }
 
-func (f *faultFile) Close() error { return f.fault.closing(f.op(OpCloseFile, 0, 0), f.inner) }
+func (f *faultFile) Close() error { return f.fault.closing(f.op(vfs.OpCloseFile, 0, 0), f.inner) }
+
+// TryLock implements vfs.Locker. The hook is not called.
+func (f *faultFile) TryLock() (bool, error) { return vfs.TryLock(f.inner) }

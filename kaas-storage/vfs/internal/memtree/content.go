@@ -1,4 +1,4 @@
-package vfs
+package memtree
 
 import (
 	"math/bits"
@@ -15,16 +15,16 @@ const (
 	largestChunk = 1 << 20
 	// growingChunks is how many chunks lie below the first offset of largestChunk.
 	growingChunks = 9
-	// largestMemFile bounds the chunk table, which the budget does not count.
-	largestMemFile = 16 << 30
+	// LargestFile bounds the chunk table, which the budget does not count.
+	LargestFile = 16 << 30
 )
 
-// chunks is the content of one file. A chunk that was never written is nil and
+// Content is the bytes of one file. A chunk that was never written is nil and
 // reads as zeros. Callers synchronize.
-type chunks struct {
+type Content struct {
 	parts     [][]byte
-	size      int64
-	allocated int64
+	Size      int64
+	Allocated int64
 }
 
 // locate returns the chunk that holds an offset, that chunk's first offset and its length.
@@ -42,12 +42,12 @@ func locate(off int64) (index int, start, length int64) {
 	}
 }
 
-// readAt copies what lies between off and the end of the file.
-func (c *chunks) readAt(p []byte, off int64) int {
-	if off >= c.size {
+// ReadAt copies what lies between off and the end of the file.
+func (c *Content) ReadAt(p []byte, off int64) int {
+	if off >= c.Size {
 		return 0
 	}
-	p = p[:min(int64(len(p)), c.size-off)]
+	p = p[:min(int64(len(p)), c.Size-off)]
 	for done := 0; done < len(p); {
 		index, start, length := locate(off + int64(done))
 		within := off + int64(done) - start
@@ -62,13 +62,13 @@ func (c *chunks) readAt(p []byte, off int64) int {
 	return len(p)
 }
 
-// writeAt writes as much of p as the budget allows, like a disk that fills up
+// WriteAt writes as much of p as the budget allows, like a disk that fills up
 // in the middle of a write.
-func (c *chunks) writeAt(space *budget, p []byte, off int64) (int, error) {
+func (c *Content) WriteAt(space *Budget, p []byte, off int64) (int, error) {
 	if off < 0 {
 		return 0, syscall.EINVAL
 	}
-	if int64(len(p)) > largestMemFile-off {
+	if int64(len(p)) > LargestFile-off {
 		return 0, syscall.EFBIG
 	}
 	done := 0
@@ -77,51 +77,51 @@ func (c *chunks) writeAt(space *budget, p []byte, off int64) (int, error) {
 		if err != nil {
 			return done, err
 		}
-		if err := c.growBlocks(space, off+int64(min(len(p), done+len(part)))); err != nil {
+		if err := c.GrowBlocks(space, off+int64(min(len(p), done+len(part)))); err != nil {
 			return done, err
 		}
 		done += copy(part, p[done:])
-		c.size = max(c.size, off+int64(done))
+		c.Size = max(c.Size, off+int64(done))
 	}
 	return done, nil
 }
 
 // writable returns the rest of the chunk that holds off, allocating it if need be.
-func (c *chunks) writable(space *budget, off int64) ([]byte, error) {
+func (c *Content) writable(space *Budget, off int64) ([]byte, error) {
 	index, start, length := locate(off)
 	if index >= len(c.parts) {
 		c.parts = append(c.parts, make([][]byte, index+1-len(c.parts))...)
 	}
 	if c.parts[index] == nil {
-		if !space.blocks {
-			if err := space.take(length, 0); err != nil {
+		if !space.Blocks {
+			if err := space.Take(length, 0); err != nil {
 				return nil, err
 			}
-			c.allocated += length
+			c.Allocated += length
 		}
 		c.parts[index] = make([]byte, length)
 	}
 	return c.parts[index][off-start:], nil
 }
 
-// growBlocks takes the blocks up to end, if the budget counts blocks.
-func (c *chunks) growBlocks(space *budget, end int64) error {
-	more := wholeBlocks(end) - c.allocated
-	if !space.blocks || more <= 0 {
+// GrowBlocks takes the blocks up to end, if the budget counts blocks.
+func (c *Content) GrowBlocks(space *Budget, end int64) error {
+	more := wholeBlocks(end) - c.Allocated
+	if !space.Blocks || more <= 0 {
 		return nil
 	}
-	if err := space.take(more, 0); err != nil {
+	if err := space.Take(more, 0); err != nil {
 		return err
 	}
-	c.allocated += more
+	c.Allocated += more
 	return nil
 }
 
 func wholeBlocks(size int64) int64 { return (size + firstChunk - 1) / firstChunk * firstChunk }
 
-// truncate cuts the file to a size that is not above its own, and gives whole chunks behind it
+// Truncate cuts the file to a size that is not above its own, and gives whole chunks behind it
 // back.
-func (c *chunks) truncate(space *budget, size int64) {
+func (c *Content) Truncate(space *Budget, size int64) {
 	var kept int64
 	for index, part := range c.parts {
 		start := startOf(index)
@@ -134,11 +134,11 @@ func (c *chunks) truncate(space *budget, size int64) {
 		}
 		kept += int64(len(c.parts[index]))
 	}
-	if space.blocks {
-		kept = min(wholeBlocks(size), c.allocated)
+	if space.Blocks {
+		kept = min(wholeBlocks(size), c.Allocated)
 	}
-	space.give(c.allocated-kept, 0)
-	c.size, c.allocated = size, kept
+	space.Give(c.Allocated-kept, 0)
+	c.Size, c.Allocated = size, kept
 }
 
 // startOf returns the first offset of a chunk.
@@ -153,14 +153,14 @@ func startOf(index int) int64 {
 	}
 }
 
-// release gives the bytes back.
-func (c *chunks) release(space *budget) {
-	space.give(c.allocated, 0)
-	*c = chunks{}
+// Release gives the bytes back.
+func (c *Content) Release(space *Budget) {
+	space.Give(c.Allocated, 0)
+	*c = Content{}
 }
 
-// clone copies the content.
-func (c *chunks) clone() chunks {
+// Clone copies the content.
+func (c *Content) Clone() Content {
 	copied := *c
 	copied.parts = make([][]byte, len(c.parts))
 	for i, part := range c.parts {
