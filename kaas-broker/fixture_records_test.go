@@ -22,6 +22,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -132,7 +133,7 @@ func storedOn(t *testing.T, volume vfs.FS) (s storedState) {
 		entries, err := dir.List()
 		must.Succeed(t, err)
 		if slices.ContainsFunc(entries, func(e vfs.Entry) bool { return strings.HasPrefix(e.Name, "manifest.") }) {
-			journal, err := storage.BoundJournal(dir)
+			journal, err := logtool.BoundJournal(dir)
 			must.Succeed(t, err)
 			if s.logs++; journal != "" {
 				s.bound++

@@ -197,7 +197,7 @@ func (r *compactionRun) batches(ctx context.Context, s *segment.Segment, visit f
 	defer s.Log.Release()
 	next := s.Base
 	end := s.End.Load()
-	s.Walk(r.paced(ctx, file), func(placed PlacedBatch, walked error) bool {
+	s.Walk(r.paced(ctx, file), func(placed segment.PlacedBatch, walked error) bool {
 		b := placed.Batch
 		switch {
 		case ctx.Err() != nil:

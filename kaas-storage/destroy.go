@@ -269,7 +269,7 @@ func fenceAllJournals(v *volume.Volume) error {
 		return &StorageError{Op: "open volume", Path: ".", Err: err}
 	}
 	defer root.Close()
-	return FenceJournals(root)
+	return recovery.FenceJournals(root)
 }
 
 // removeMoved removes the marker that names the volume to which the partition has moved. The marker

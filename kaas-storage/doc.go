@@ -47,9 +47,9 @@
 //
 // # For brokers
 //
-// The other names are for brokers and their tools: partitions of raw record batches, epochs and
-// claims, transactions, mirrors, moves between volumes, and the inspection and recovery of files and
-// remote segments. The package knows nothing of requests or topics. DESIGN.md explains the internals.
+// The other names are for brokers: partitions of raw record batches, epochs and claims, transactions,
+// mirrors, and moves between volumes. The package knows nothing of requests or topics. Package logtool
+// inspects and restores the files of a log, and DESIGN.md explains the internals.
 //
 // [NewEngine] starts the background work of a process; [Engine.Close] ends it. [InitPartition]
 // prepares a directory once. [Engine.Take] makes this process its leader and returns a [Partition].

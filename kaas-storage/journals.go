@@ -13,7 +13,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/recovery"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // JournalDir is the name of the directory that holds the journals of a volume. It is never removed.
@@ -200,9 +199,3 @@ func (e *Engine) SweepJournals(ctx context.Context, v *Volume, root string, dead
 	}
 	return remaining, nil
 }
-
-// FenceJournals fences every journal in the JournalDir of root, so that no leader acknowledges
-// anything more without a check of its partition's own claim.
-//
-// It is exported for the other packages of this module. Programs do not need it.
-func FenceJournals(root vfs.Dir) error { return recovery.FenceJournals(root) }

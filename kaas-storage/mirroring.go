@@ -37,23 +37,6 @@ type MirrorState struct {
 	MissedAt time.Time `json:"missedAt,omitzero"`
 }
 
-func describeMirror(m *manifest.Mirror) MirrorState {
-	state := MirrorState{
-		Following: m.Following(), Sealed: m.Phase == manifest.PhaseSealed, Promoted: m.Phase == manifest.PhasePromoted,
-		End: max(m.LastEnd, m.FillersEnd), LastEpoch: NoEpoch, LastEnd: m.LastEnd, Missed: m.Missed,
-	}
-	if m.LastEnd > 0 {
-		state.LastEpoch = m.LastEpoch
-	}
-	if m.MissedAt != 0 {
-		state.MissedAt = time.UnixMilli(m.MissedAt)
-	}
-	if m.CaughtUp != 0 {
-		state.CaughtUp = time.UnixMilli(m.CaughtUp)
-	}
-	return state
-}
-
 // mirroring is a leader's mirror state. Its phase decides who may append, and never goes back:
 //   - In manifest.PhaseCopying, only the source's batches are appended (mirrorappend.go).
 //   - In manifest.PhaseSealed, only the abort markers of a promotion are appended.
@@ -85,7 +68,7 @@ func (p *Partition) Following() bool { return p.mirror.following.Load() }
 func (p *Partition) Mirror() MirrorState {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return describeMirror(&p.mirror.state)
+	return MirrorState(p.mirror.state.State())
 }
 
 // Promote makes a following partition writable, for good. It aborts the open transactions, which no

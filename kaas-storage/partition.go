@@ -131,7 +131,7 @@ func newPartition(e *Engine, dir *claim.Dir, o TakeOptions, t *recovery.Takeover
 		epochs:       t.Tail.Epochs,
 		admission:    producerAdmission{since: time.Now()},
 		watchers:     make(map[chan<- struct{}]struct{}),
-		repaired:     t.Repaired,
+		repaired:     describeRepair(t.Repaired),
 	}
 	p.checkpointer = checkpointer{p: p, maintenance: make(chan struct{}, 1), manifest: t.Manifest, stored: summarize(t.Manifest, t.ManifestBytes)}
 	p.confirmConfig = o.ConfirmConfig

@@ -92,7 +92,7 @@ func (o *TakeOptions) recoveryOptions(journals *journalSet) recovery.Options {
 	r := recovery.Options{
 		Volume: o.Volume.core, Path: o.Path, MinEpoch: o.MinEpoch, StillAssigned: o.Entitled,
 		Reached: o.Reached, ReachedIsExact: o.ReachedIsExact,
-		Repair: o.Repair, Plan: o.Plan, Following: o.Following, Lazy: o.Lazy, DropsRemote: o.Config.Remote.dropsRecords(),
+		Repair: o.Repair, Plan: o.Plan.forRecovery(), Following: o.Following, Lazy: o.Lazy, DropsRemote: o.Config.Remote.dropsRecords(),
 		Config: recovery.SegmentConfig{SegmentAge: o.Config.SegmentAge, IndexInterval: o.Config.IndexInterval, Compact: o.Config.Compact},
 	}
 	if journals != nil {
@@ -254,14 +254,6 @@ func (p *Partition) reportRecovery(t *recovery.Takeover) {
 	}
 }
 
-// Repair describes the repair of a partition; see TakeOptions.Repair.
-// Its fields are listed at [recovery.Repair].
-type Repair = recovery.Repair
-
-// OffsetRange is the offsets from First to Last, both included.
-// Its fields are listed at [recovery.OffsetRange].
-type OffsetRange = recovery.OffsetRange
-
 // LogEnd is how far a leader had made a log durable; see TakeOptions.Reached.
 // Its fields are listed at [recovery.LogEnd].
 type LogEnd = recovery.LogEnd
@@ -282,7 +274,7 @@ func (e *Engine) PlanRepair(ctx context.Context, directory vfs.Dir, o TakeOption
 		return nil, fmt.Errorf("plan repair of %s: %w", o.Label, err)
 	}
 	closeDir := func() { _ = dir.Close() }
-	var report *Repair
+	var report *recovery.Repair
 	err := e.blocking(ctx, v, func() (err error) {
 		report, err = recovery.DryRun(ctx, dir, r)
 		return err
@@ -291,7 +283,7 @@ func (e *Engine) PlanRepair(ctx context.Context, directory vfs.Dir, o TakeOption
 		return nil, fmt.Errorf("plan repair of %s: %w", o.Label, err)
 	}
 	closeDir()
-	return report, nil
+	return describeRepair(report), nil
 }
 
 // findStoredLog reads into r what the remote store knows of the log, if a repair will have to

@@ -41,33 +41,6 @@ func RemotePrefix(clusterID, topic, topicID string, partition int32) string {
 	return RemoteTopicPrefix(clusterID, topic, topicID) + strconv.Itoa(int(partition)) + "/"
 }
 
-// RemoteKey is the name of a remote segment, after its partition's prefix. Names sort by End, so a
-// listing finds the segment of an offset.
-// Its fields are listed at [manifest.RemoteKey].
-type RemoteKey = manifest.RemoteKey
-
-// ParseRemoteKey accepts only what RemoteKey.String returns for a segment.
-func ParseRemoteKey(name string) (RemoteKey, bool) { return manifest.ParseRemoteKey(name) }
-
-// RemoteSegment is a segment that a listing has shown.
-// Its fields are listed at [manifest.RemoteSegment].
-type RemoteSegment = manifest.RemoteSegment
-
-// ListRemoteSegments lists all segments of a partition by their End, including those that are no
-// part of its log. It ignores other objects.
-func ListRemoteSegments(ctx context.Context, store remote.Store, prefix string) (segments []RemoteSegment, err error) {
-	return manifest.ListRemoteSegments(ctx, store, prefix)
-}
-
-// RemoteState is what a manifest says about the remote store. Its size does not depend on the
-// number of remote segments.
-// Its fields are listed at [manifest.RemoteState].
-type RemoteState = manifest.RemoteState
-
-// RemoteRun is a gapless series of remote segments from one leadership.
-// Its fields are listed at [manifest.RemoteRun].
-type RemoteRun = manifest.RemoteRun
-
 // errMissingSegment means that a listing lacks a segment that the manifest counts as part of the
 // log.
 var errMissingSegment = errors.New("a remote segment is missing")
@@ -75,7 +48,7 @@ var errMissingSegment = errors.New("a remote segment is missing")
 // listServed makes a new listing, and returns the remote segment that serves offset, with those
 // that follow it on the same page without a gap. With an error it returns no segments. The error is
 // errMissingSegment if the object is absent or truncated, that is, too small for its batches.
-func (t *tiering) listServed(ctx context.Context, v manifest.TierView, offset int64, pageSize int) (served []RemoteSegment, err error) {
+func (t *tiering) listServed(ctx context.Context, v manifest.TierView, offset int64, pageSize int) (served []manifest.RemoteSegment, err error) {
 	if t.store == nil {
 		return nil, errNoStore
 	}
@@ -134,10 +107,10 @@ func adviseOnGap(v manifest.TierView, offset, end int64) string {
 // nextInRun returns the run's first listed segment that begins above offset. Without one it returns
 // an empty segment at the run's end, which has no object. In both cases, the result's Position is
 // the number of the run's bytes before it.
-func (t *tiering) nextInRun(ctx context.Context, run RemoteRun, offset int64) (RemoteSegment, error) {
+func (t *tiering) nextInRun(ctx context.Context, run manifest.RemoteRun, offset int64) (manifest.RemoteSegment, error) {
 	for o, err := range remote.All(ctx, t.store, t.prefix, t.keysAbove(offset)) {
 		if err != nil {
-			return RemoteSegment{}, err
+			return manifest.RemoteSegment{}, err
 		}
 		s, valid := manifest.ParseListed(t.prefix, o)
 		if valid && s.Base >= run.End {
@@ -147,7 +120,7 @@ func (t *tiering) nextInRun(ctx context.Context, run RemoteRun, offset int64) (R
 			return s, nil
 		}
 	}
-	return RemoteSegment{RemoteKey: RemoteKey{Base: run.End, End: run.End, Position: run.Bytes}}, nil
+	return manifest.RemoteSegment{RemoteKey: manifest.RemoteKey{Base: run.End, End: run.End, Position: run.Bytes}}, nil
 }
 
 // keysAbove is where a listing of the segments that end above offset begins. A key starts with its
@@ -156,12 +129,12 @@ func (t *tiering) keysAbove(offset int64) string { return fmt.Sprintf("%s%020d",
 
 // servedSegments iterates over the segments of the tiered offsets [from, to), from new listings. It
 // skips none: a missing one is errMissingSegment, and ends the iteration like any error.
-func (t *tiering) servedSegments(ctx context.Context, v manifest.TierView, from, to int64) iter.Seq2[RemoteSegment, error] {
-	return func(yield func(RemoteSegment, error) bool) {
+func (t *tiering) servedSegments(ctx context.Context, v manifest.TierView, from, to int64) iter.Seq2[manifest.RemoteSegment, error] {
+	return func(yield func(manifest.RemoteSegment, error) bool) {
 		for offset := from; offset < to; {
 			served, err := t.listServed(ctx, v, offset, remote.PageSize)
 			if err != nil {
-				yield(RemoteSegment{}, err)
+				yield(manifest.RemoteSegment{}, err)
 				return
 			}
 			for _, s := range served {

@@ -139,16 +139,16 @@ func loadMetadata[T any](ctx context.Context, r *remoteReader, name string, load
 }
 
 // segmentAt returns the remote segment that serves offset, from a cached listing or a new one.
-func (r *remoteReader) segmentAt(ctx context.Context, v manifest.TierView, offset int64) (RemoteSegment, error) {
+func (r *remoteReader) segmentAt(ctx context.Context, v manifest.TierView, offset int64) (manifest.RemoteSegment, error) {
 	cache := r.listings
-	cached, _ := cache.Get(offset).([]RemoteSegment)
-	if i := slices.IndexFunc(cached, func(s RemoteSegment) bool { return v.Serves(s.RemoteKey, offset) }); i >= 0 {
+	cached, _ := cache.Get(offset).([]manifest.RemoteSegment)
+	if i := slices.IndexFunc(cached, func(s manifest.RemoteSegment) bool { return v.Serves(s.RemoteKey, offset) }); i >= 0 {
 		return cached[i], nil
 	}
-	return loadMetadata(ctx, r, strconv.FormatInt(offset, 10), func(ctx context.Context) (RemoteSegment, error) {
+	return loadMetadata(ctx, r, strconv.FormatInt(offset, 10), func(ctx context.Context) (manifest.RemoteSegment, error) {
 		served, err := r.tier.listServed(ctx, v, offset, cachedPage)
 		if err != nil {
-			return RemoteSegment{}, err
+			return manifest.RemoteSegment{}, err
 		}
 		cache.Add(rangecache.Range{First: served[0].Base, End: served[len(served)-1].End, Size: entryMemory + elementMemory*int64(cap(served))}, served)
 		return served[0], nil
@@ -156,19 +156,19 @@ func (r *remoteReader) segmentAt(ctx context.Context, v manifest.TierView, offse
 }
 
 type cachedIndex struct {
-	key   RemoteKey
+	key   manifest.RemoteKey
 	index *object.Index
 }
 
 // cachedIndex returns nil if the index must be loaded.
-func (r *remoteReader) cachedIndex(key RemoteKey) *object.Index {
+func (r *remoteReader) cachedIndex(key manifest.RemoteKey) *object.Index {
 	if cached, _ := r.indexes.Get(key.Base).(cachedIndex); cached.key == key {
 		return cached.index
 	}
 	return nil
 }
 
-func (r *remoteReader) indexOf(ctx context.Context, s RemoteSegment) (*object.Index, error) {
+func (r *remoteReader) indexOf(ctx context.Context, s manifest.RemoteSegment) (*object.Index, error) {
 	if index := r.cachedIndex(s.RemoteKey); index != nil {
 		return index, nil
 	}
@@ -219,7 +219,7 @@ func (l blockLoad) cacheRange() rangecache.Range {
 }
 
 // startDownload loads consecutive blocks of one object with one GET, and finishes their entries.
-func (r *remoteReader) startDownload(k RemoteKey, loads []blockLoad) {
+func (r *remoteReader) startDownload(k manifest.RemoteKey, loads []blockLoad) {
 	key := r.tier.prefix + k.String()
 	fail := func(rest []blockLoad, err error) {
 		for _, l := range rest {
@@ -312,7 +312,7 @@ func (r *remoteReader) fillWindow(offset, window int64) {
 // reports.
 func (r *remoteReader) loadAhead(ctx context.Context, offset, bytes, window int64) {
 	v := r.tier.current()
-	var segments []RemoteSegment
+	var segments []manifest.RemoteSegment
 	// The first loop finds the segment of offset, and about one window of segments after it. It
 	// loads the indexes of the latter in parallel, so that they are cached before their blocks are
 	// due. The second loop loads only the blocks that fit into bytes.
@@ -348,7 +348,7 @@ func (r *remoteReader) loadAhead(ctx context.Context, offset, bytes, window int6
 // The block of from is loaded even if it exceeds bytes, and is skipped if it gets no new cache
 // entry. A GET needs consecutive blocks, so no later block is skipped: one that exceeds bytes, is
 // already cached or gets no memory ends the read-ahead.
-func (r *remoteReader) loadBlocksAhead(key RemoteKey, index *object.Index, from, to, bytes int64) int64 {
+func (r *remoteReader) loadBlocksAhead(key manifest.RemoteKey, index *object.Index, from, to, bytes int64) int64 {
 	var get []blockLoad // the blocks of the next GET
 	for _, b := range index.From(from) {
 		if b.First >= to {

@@ -29,7 +29,7 @@ import (
 // upload is an object for the store. Its batches stay in the files, which are read twice: to check
 // them and build the index, and to send them. A mirror's fillers are left out.
 type upload struct {
-	key    RemoteKey // its End and Timestamp advance while batches are added
+	key    manifest.RemoteKey // its End and Timestamp advance while batches are added
 	parts  []uploadPart
 	index  object.Index
 	aborts int       // abort markers among the batches

@@ -229,8 +229,8 @@ func (r *remoteReader) failedLookup(ctx context.Context, v manifest.TierView, er
 
 // segmentsSince iterates over the segments that only the store has, and that may have a record of
 // the time ms or later.
-func (r *remoteReader) segmentsSince(ctx context.Context, v manifest.TierView, ms int64) iter.Seq2[RemoteSegment, error] {
-	return func(yield func(RemoteSegment, error) bool) {
+func (r *remoteReader) segmentsSince(ctx context.Context, v manifest.TierView, ms int64) iter.Seq2[manifest.RemoteSegment, error] {
+	return func(yield func(manifest.RemoteSegment, error) bool) {
 		if v.MaxTimestampBelow(v.RemoteEnd()) < ms {
 			return
 		}
@@ -287,14 +287,14 @@ func (r *remoteReader) firstSince(ctx context.Context, v manifest.TierView, ms, 
 // timestamp in a segment's key is only an upper bound, so the indexes of the most promising
 // segments decide.
 func (r *remoteReader) raiseNewest(ctx context.Context, v manifest.TierView, newest, limit int64) (int64, error) {
-	var candidates []RemoteSegment
+	var candidates []manifest.RemoteSegment
 	for s, err := range r.segmentsSince(ctx, v, newest+1) {
 		if err != nil {
 			return 0, r.failedLookup(ctx, v, err)
 		}
 		candidates = append(candidates, s)
 	}
-	slices.SortFunc(candidates, func(a, b RemoteSegment) int { return cmp.Compare(b.Timestamp, a.Timestamp) })
+	slices.SortFunc(candidates, func(a, b manifest.RemoteSegment) int { return cmp.Compare(b.Timestamp, a.Timestamp) })
 	for _, s := range candidates {
 		if s.Timestamp <= newest {
 			break
@@ -321,7 +321,7 @@ func (r *remoteReader) raiseNewest(ctx context.Context, v manifest.TierView, new
 
 // searchedBlocks returns those blocks of a segment that a lookup searches. It leaves out blocks
 // below the log start, beyond the end of the run, or with offsets that the local files serve.
-func (r *remoteReader) searchedBlocks(ctx context.Context, v manifest.TierView, s RemoteSegment) ([]object.Block, error) {
+func (r *remoteReader) searchedBlocks(ctx context.Context, v manifest.TierView, s manifest.RemoteSegment) ([]object.Block, error) {
 	index, err := r.indexOf(ctx, s)
 	if err != nil {
 		return nil, err

@@ -42,7 +42,7 @@ import (
 // oldestSegment describes the remote segment at the log start. tiering remembers it, so that a pass
 // in which nothing expires needs no listing.
 type oldestSegment struct {
-	RemoteKey
+	manifest.RemoteKey
 
 	// endPosition is the byte position in its run at which the segment ends. It is too high if the
 	// next segment is missing from the store.
@@ -66,7 +66,7 @@ type remoteRetention struct {
 // A run's positions and its Bytes include the segments that have already expired. For example, the
 // only run has three segments of 100 bytes, and 50 bytes are not uploaded. The second segment ends
 // at position 200, so the rest is 300 - 200 + 50 bytes, whether or not the first one has expired.
-func (r remoteRetention) judge(runs []RemoteRun, position, timestamp int64) deletionRule {
+func (r remoteRetention) judge(runs []manifest.RemoteRun, position, timestamp int64) deletionRule {
 	rest := r.untiered - min(position, runs[0].Bytes)
 	for _, run := range runs {
 		rest += run.Bytes
@@ -175,7 +175,7 @@ func (t *tiering) expiredSegments(ctx context.Context, r remoteRetention) (expir
 // omit it; see RemoteRun.MarkerTimes. It reads backward while the blocks have transactional records,
 // so a log without transactions costs one block for each segment. A damaged segment is judged by its
 // key, or it would stop retention for good.
-func (r *remoteReader) lastMarkerTime(ctx context.Context, s RemoteSegment) (int64, error) {
+func (r *remoteReader) lastMarkerTime(ctx context.Context, s manifest.RemoteSegment) (int64, error) {
 	newest := batch.NoTimestamp
 	index, err := r.indexOf(ctx, s)
 	if err != nil {
@@ -219,7 +219,7 @@ func unlessDamagedObject(err error) error {
 // known is false after an error. It is also false for the last of several listed segments, unless
 // that ends its run. The ones before it have then expired, so the caller's next listing begins with
 // this segment.
-func (t *tiering) endPositionOf(ctx context.Context, v manifest.TierView, served []RemoteSegment, i int, offset int64) (position int64, known bool, err error) {
+func (t *tiering) endPositionOf(ctx context.Context, v manifest.TierView, served []manifest.RemoteSegment, i int, offset int64) (position int64, known bool, err error) {
 	run := v.RunsFrom(offset)[0]
 	switch {
 	case served[i].End >= run.End: // the last segment ends with its run
@@ -411,7 +411,7 @@ func (t *tiering) uploadAgain(ctx context.Context, offset int64, missing error) 
 		return nil // reads use the local files, and only the owner removes those
 	}
 	// Cut needs the keys to compute the size of the run that it shortens.
-	listed, err := ListRemoteSegments(ctx, t.store, t.prefix)
+	listed, err := manifest.ListRemoteSegments(ctx, t.store, t.prefix)
 	if err == nil {
 		err = t.verifyStore(ctx)
 	}

@@ -174,7 +174,7 @@ func (w *sweeper) sweepPage(ctx context.Context, s *sweep) (more bool, err error
 // There are two signs of another history. The object has diverged if it reaches beyond the end of
 // its epoch in this log: for example, epoch 3 ends at offset 500 here, and an object of epoch 3
 // ends at 800. Or its epoch is below RemoteState.Adopted, and so from before the restore.
-func (w *sweeper) isGarbage(k RemoteKey, s *sweep) bool {
+func (w *sweeper) isGarbage(k manifest.RemoteKey, s *sweep) bool {
 	if pending := w.tier.uploader.pending; k.Epoch > w.p.claim.Epoch || w.p.checkpointer.manifest.Contains(k) || (pending != nil && pending.key == k) {
 		return false
 	}
@@ -213,7 +213,7 @@ func (t *tiering) delayedStart(v manifest.TierView) int64 {
 
 // spares reports whether an object has a record that was deleted within the delay. A backup of the
 // volume may refer to it.
-func (t *tiering) spares(v manifest.TierView, k RemoteKey) bool {
+func (t *tiering) spares(v manifest.TierView, k manifest.RemoteKey) bool {
 	return max(k.Base, t.delayedStart(v)) < min(k.End, v.LogStart)
 }
 

@@ -216,8 +216,8 @@ func (up *uploader) markStoreInUse(ctx context.Context) error {
 // nextKey returns the key of the next remote segment, without its end and timestamp. The key
 // continues the last run if that is this uploader's run, and otherwise begins a run with a random
 // ID.
-func (up *uploader) nextKey(v manifest.TierView) RemoteKey {
-	key := RemoteKey{Base: v.NextUpload(), Epoch: up.p.claim.Epoch}
+func (up *uploader) nextKey(v manifest.TierView) manifest.RemoteKey {
+	key := manifest.RemoteKey{Base: v.NextUpload(), Epoch: up.p.claim.Epoch}
 	if last := v.LastRun(); last.ID == up.run {
 		key.Run = last.ID
 		key.Position = last.Bytes

@@ -131,7 +131,7 @@ func (v *Volume) Earlier(now time.Time) time.Time { return v.state().Earlier(now
 // file in version 2, which releases without the journal refuse to open. Such a release would remove
 // a partition's claim without fencing its journal, and would miss the records that only the journal
 // has. So return to version 1, with allow false, only when no manifest on the volume names a
-// journal; see BoundJournal.
+// journal; see logtool.BoundJournal.
 func (v *Volume) AllowJournals(allow bool) error { return v.state().AllowJournals(allow) }
 
 // JournalsAllowed reads the volume's identity file. An engine creates a journal only if the result

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	fencing "github.com/kaas-rs/kaas/kaas-storage/internal/claim"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -50,7 +51,7 @@ func (d *Dir) noteClaim(epoch int64) {
 	}
 }
 
-// claimRemover is storage.RemoveClaim, or a variant of it.
+// claimRemover is fencing.Remove, or a variant of it.
 type claimRemover func(dir vfs.Dir, name string) error
 
 // takeClaim makes a claim of at least that epoch, and removes all lower ones.
@@ -116,7 +117,7 @@ func evict(ctx context.Context, names numbers, own int64, remove claimRemover) e
 }
 
 func (d *Dir) removeClaim(dir vfs.Dir, name string) error {
-	err := storage.RemoveClaim(dir, name)
+	err := fencing.Remove(dir, name)
 	if d.allowUnsafe && errors.Is(err, storage.ErrRemovalUnnoticed) {
 		d.logger.Error().Err(err).Msg("cluster directory does not fence, and is used because unsafe storage is allowed")
 		return nil
@@ -209,12 +210,12 @@ func (d *Dir) ClaimAbove(ctx context.Context, epoch storage.Epoch) (storage.Epoc
 
 // FenceLog takes the claim in a partition's directory over, without opening the log. To the next leader
 // it looks like a takeover that died after its claim. A leader that uses a journal is fenced only
-// together with storage.FenceJournals. Like Dir.Claim, it can be interrupted and repeated.
+// together with logtool.FenceJournals. Like Dir.Claim, it can be interrupted and repeated.
 func FenceLog(ctx context.Context, dir vfs.Dir) error {
 	if l, err := (numbers{dir: dir, format: claimFormat}).list(); err != nil || len(l.taken) == 0 {
 		return err // without a claim there is no leader
 	}
-	taken, err := takeClaim(ctx, dir, 0, storage.RemoveClaim)
+	taken, err := takeClaim(ctx, dir, 0, fencing.Remove)
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,8 @@ import (
 	"io/fs"
 	"time"
 
-	storage "github.com/kaas-rs/kaas/kaas-storage"
+	fencing "github.com/kaas-rs/kaas/kaas-storage/internal/claim"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -158,7 +159,7 @@ func (m *move) transfer(ctx context.Context) error {
 			return err
 		}
 		// A bound log checks its journal's claim instead of its own.
-		if err := storage.FenceJournals(m.from); err != nil {
+		if err := logtool.FenceJournals(m.from); err != nil {
 			return err
 		}
 		if err := emptyTree(m.to, contents, check); err != nil {
@@ -180,7 +181,7 @@ func (m *move) revert(ctx context.Context) error {
 
 // withClaim claims root and runs work, which calls check before each change.
 func (m *move) withClaim(ctx context.Context, root vfs.Dir, work func(check func() error) error) error {
-	own, err := takeClaim(ctx, root, 0, storage.RemoveClaim)
+	own, err := takeClaim(ctx, root, 0, fencing.Remove)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -202,7 +203,7 @@ func (l *leader) create(ctx context.Context, i int) (*storage.Partition, error) 
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(storage.InitEmptyPartition(dir, 0), dir.Close()); err != nil {
+	if err := errors.Join(manifest.InitEmpty(dir, 0), dir.Close()); err != nil {
 		return nil, err
 	}
 	return l.take(ctx, i)

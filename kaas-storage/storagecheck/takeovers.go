@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -231,7 +232,7 @@ func (t *taker) verifyFiles() error {
 		return err
 	}
 	defer dir.Close()
-	inspection, err := storage.Inspect(dir)
+	inspection, err := logtool.Inspect(dir)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -163,7 +164,7 @@ func (c creator) fill(ctx context.Context, topic vfs.Dir, g Growth) (names, mani
 		if err == nil {
 			err = topic.Mkdir(name)
 		}
-		prepare := storage.InitEmptyPartition
+		prepare := manifest.InitEmpty
 		if errors.Is(err, fs.ErrExist) {
 			prepare = storage.InitPartition
 			err = nil

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
-	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 )
 
 // noticeRemoteTopics says which topics a snapshot cannot restore without the remote store.
@@ -43,10 +43,10 @@ func remoteTopics(s *snapshots.Snapshot) (topics []string, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		var log *storage.Inspection
-		state, err := storage.ReadRemoteState(dir)
+		var log *logtool.Inspection
+		state, err := logtool.ReadRemoteState(dir)
 		if state != nil { // Inspect also measures each segment
-			log, err = storage.Inspect(dir)
+			log, err = logtool.Inspect(dir)
 		}
 		if err = errors.Join(err, dir.Close()); err != nil {
 			return nil, err

@@ -16,7 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/s3rig"
-	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 )
 
@@ -143,13 +143,13 @@ func (c *cluster) awaitOffload() {
 }
 
 // segments lists the topic's objects by partition.
-func (c *cluster) segments() (found [partitions][]storage.RemoteKey) {
+func (c *cluster) segments() (found [partitions][]logtool.RemoteKey) {
 	c.t.Helper()
 	for object, err := range remote.All(c.t.Context(), c.store, "", "") {
 		must.Succeed(c.t, err)
 		if elements := strings.Split(object.Key, "/"); elements[1] == topic {
 			partition, err := strconv.Atoi(elements[3])
-			key, valid := storage.ParseRemoteKey(elements[4])
+			key, valid := logtool.ParseRemoteKey(elements[4])
 			if err != nil || !valid {
 				c.t.Fatalf("unexpected object %s", object.Key)
 			}

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/reader"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -36,9 +36,9 @@ func (d *dumper) committed(ctx context.Context, path string, disk vfs.FS, dir vf
 			}
 			if name := s.Log.Name.String(); name != current {
 				current = name
-				d.segment(storage.SegmentInfo{Name: name, Epoch: s.Epoch, Valid: s.Size, Bytes: max(s.Size, sizes[name])})
+				d.segment(logtool.SegmentInfo{Name: name, Epoch: s.Epoch, Valid: s.Size, Bytes: max(s.Size, sizes[name])})
 			}
-			d.batch(storage.PlacedBatch{Position: position, Batch: b})
+			d.batch(logtool.PlacedBatch{Position: position, Batch: b})
 		}
 		aborted = aborted || run.Omitted > 0
 		return nil
@@ -54,9 +54,9 @@ func (d *dumper) committed(ctx context.Context, path string, disk vfs.FS, dir vf
 
 // describe needs only the manifest's part of an Inspection. A running broker can remove the files
 // of the rest, or replace the manifest while it is read.
-func describe(dir vfs.Dir) (inspection *storage.Inspection, err error) {
+func describe(dir vfs.Dir) (inspection *logtool.Inspection, err error) {
 	for range 3 {
-		if inspection, err = storage.Inspect(dir); inspection != nil && inspection.Manifest != "" {
+		if inspection, err = logtool.Inspect(dir); inspection != nil && inspection.Manifest != "" {
 			return inspection, nil
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/printable"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -106,7 +107,7 @@ func (d *dumper) reportDamage(err error) error {
 }
 
 func (d *dumper) log(path string, dir vfs.Dir) error {
-	inspection, err := storage.Inspect(dir)
+	inspection, err := logtool.Inspect(dir)
 	if err != nil {
 		return err
 	}
@@ -120,7 +121,7 @@ func (d *dumper) linef(name, format string, values ...any) {
 
 func (d *dumper) limitReached() bool { return d.limit > 0 && d.shown >= d.limit }
 
-func (d *dumper) summary(path string, i *storage.Inspection) {
+func (d *dumper) summary(path string, i *logtool.Inspection) {
 	line := d.linef
 	line("partition", "%s", path)
 	line("claims", "%s", orNone(strings.Join(i.Claims, " ")))
@@ -164,7 +165,7 @@ func (d *dumper) summary(path string, i *storage.Inspection) {
 	}
 }
 
-func (d *dumper) batches(i *storage.Inspection) error {
+func (d *dumper) batches(i *logtool.Inspection) error {
 	for number, s := range i.Segments {
 		if s.End >= 0 && s.End <= d.from {
 			continue
@@ -190,11 +191,11 @@ func (d *dumper) batches(i *storage.Inspection) error {
 	return nil
 }
 
-func (d *dumper) segment(s storage.SegmentInfo) {
+func (d *dumper) segment(s logtool.SegmentInfo) {
 	fmt.Fprintf(d.out, "\nsegment %s, epoch %d, %d bytes of %d\n", printable.Text(s.Name), s.Epoch, s.Valid, s.Bytes)
 }
 
-func (d *dumper) batch(placed storage.PlacedBatch) {
+func (d *dumper) batch(placed logtool.PlacedBatch) {
 	d.shown++
 	b := placed.Batch
 	text := fmt.Sprintf("  offset %d to %d at byte %d: %d bytes, %d records, epoch %d, %v", b.BaseOffset(), b.LastOffset(), placed.Position, len(b), b.Count(),

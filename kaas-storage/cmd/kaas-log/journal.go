@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/printable"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -106,7 +107,7 @@ func (d *dumper) entry(e journal.Entry, at journal.Extent) error {
 			break
 		}
 		if b.LastOffset() >= d.from {
-			d.batch(storage.PlacedBatch{Position: position, Batch: b})
+			d.batch(logtool.PlacedBatch{Position: position, Batch: b})
 		}
 		data = rest
 	}
@@ -165,7 +166,7 @@ func (v *verdict) verifyJournal(parent vfs.Dir, path string) error {
 func mayBeMirror(path string) bool {
 	var state storage.MirrorState
 	err := withDir(path, func(dir vfs.Dir) (err error) {
-		state, err = storage.ReadMirrorState(dir)
+		state, err = logtool.ReadMirrorState(dir)
 		return err
 	})
 	return err != nil || state.Following || state.Promoted

@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/printable"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -151,7 +152,7 @@ func (v *verdict) print(s streams, unread error) {
 // verifyPartition returns an error only where the reading itself failed.
 func verifyPartition(dir vfs.Dir, path string) (verdict, error) {
 	v := verdict{Sound: true}
-	inspection, err := storage.Inspect(dir)
+	inspection, err := logtool.Inspect(dir)
 	if err == nil {
 		v.BoundTo = inspection.Journal
 		err = v.verifyLog(inspection, path)
@@ -167,7 +168,7 @@ func verifyPartition(dir vfs.Dir, path string) (verdict, error) {
 	return v, err
 }
 
-func (v *verdict) verifyLog(inspection *storage.Inspection, path string) error {
+func (v *verdict) verifyLog(inspection *logtool.Inspection, path string) error {
 	if v.BoundTo == "" {
 		return inspection.Verify(v.add)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
@@ -138,7 +139,7 @@ func looksLikeACrash(t *testing.T, image vfs.FS, name, harm string) bool {
 	if !strings.HasSuffix(name, ".log") {
 		return false
 	}
-	inspection, err := storage.Inspect(open(t, image, path.Dir(name)))
+	inspection, err := logtool.Inspect(open(t, image, path.Dir(name)))
 	must.Succeed(t, err)
 	for _, s := range inspection.Segments {
 		if s.Name == path.Base(name) {

@@ -8,6 +8,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
@@ -144,7 +145,7 @@ func TestRenamedDirectoryKeepsEveryAcknowledgedRecord(t *testing.T) {
 
 			// No manifest at a partition's path names the journal, so nothing keeps it from being swept.
 			disk := b.stop(faultfs.SurviveAll)
-			if name, err := storage.BoundJournal(open(t, disk, "aside")); name != "" || err != nil {
+			if name, err := logtool.BoundJournal(open(t, disk, "aside")); name != "" || err != nil {
 				t.Errorf("the renamed directory depends on the journal %q: %v", name, err)
 			}
 			must.Succeed(t, open(t, disk, ".").Rename("aside", "p"))

@@ -16,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
@@ -119,7 +120,7 @@ func (b *broker) repair(name string) *storage.Partition {
 
 // verify returns the damage that kaas-log verify would find.
 func (b *broker) verify(name string) (found []string) {
-	inspection, err := storage.Inspect(open(b.t, b.fs, name))
+	inspection, err := logtool.Inspect(open(b.t, b.fs, name))
 	if err != nil {
 		return []string{err.Error()}
 	}

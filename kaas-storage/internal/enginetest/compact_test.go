@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -76,7 +77,7 @@ func (b *bench) segments() int {
 	b.t.Helper()
 	dir := b.dir()
 	defer dir.Close()
-	inspection, err := storage.Inspect(dir)
+	inspection, err := logtool.Inspect(dir)
 	must.Succeed(b.t, err)
 	return len(inspection.Segments)
 }

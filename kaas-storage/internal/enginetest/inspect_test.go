@@ -8,6 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -32,7 +33,7 @@ func (b *bench) findings() (found []storage.Finding) {
 	b.t.Helper()
 	dir := b.dir()
 	defer dir.Close()
-	inspection, err := storage.Inspect(dir)
+	inspection, err := logtool.Inspect(dir)
 	must.Succeed(b.t, err)
 	must.Succeed(b.t, inspection.Verify(func(f storage.Finding) { found = append(found, f) }))
 	return found
@@ -106,7 +107,7 @@ func TestInspectShowsEveryBatch(t *testing.T) {
 	b := oldAndNew(t)
 	dir := b.dir()
 	defer dir.Close()
-	inspection, err := storage.Inspect(dir)
+	inspection, err := logtool.Inspect(dir)
 	must.Succeed(t, err)
 	next := int64(0)
 	for number, segment := range inspection.Segments {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
@@ -105,7 +106,7 @@ func (b *journalBroker) boundTo(path string) string {
 	b.t.Helper()
 	dir := b.open(path)
 	defer dir.Close()
-	name, err := storage.BoundJournal(dir)
+	name, err := logtool.BoundJournal(dir)
 	must.Succeed(b.t, err)
 	return name
 }

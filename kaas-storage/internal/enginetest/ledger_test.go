@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -221,7 +222,7 @@ func inspectDir(filesystem vfs.FS, name string) error {
 		return err
 	}
 	defer dir.Close()
-	inspection, err := storage.Inspect(dir)
+	inspection, err := logtool.Inspect(dir)
 	if errors.Is(err, storage.ErrNoManifest) {
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -98,7 +99,7 @@ func TestRetentionOfAShortProgram(t *testing.T) {
 			dir, err := disk.OpenDir("log")
 			must.Succeed(t, err)
 			defer dir.Close()
-			closed, err := storage.Inspect(dir)
+			closed, err := logtool.Inspect(dir)
 			must.Succeed(t, err)
 			expect("after Close", closed.LogStart, closed.Recovery.Offset, c.closed)
 			entries, err := dir.List()

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
@@ -100,7 +101,7 @@ func TestLogSnapshotNeedsNoJournal(t *testing.T) {
 	must.Succeed(t, err)
 	appendDurable(t, log.Partition(), records(t, "a", 1, 1))
 	must.Succeed(t, log.Snapshot(t.Context(), "snapshot"))
-	if journal, err := storage.BoundJournal(b.dir()); journal == "" {
+	if journal, err := logtool.BoundJournal(b.dir()); journal == "" {
 		t.Fatalf("the log has no journal: %v", err)
 	}
 	expectLines(t, "snapshot", valuesOfLog(t, b.fs, "snapshot"), []string{"a-0"})

@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -56,7 +57,7 @@ func TestMirrorServesTheSourcesBytes(t *testing.T) {
 				t.Errorf("epoch 3 is answered with epoch %d and offset %d", epoch, end)
 			}
 			must.Succeed(t, f.Handover(t.Context()))
-			inspection, err := storage.Inspect(f.dir())
+			inspection, err := logtool.Inspect(f.dir())
 			must.Succeed(t, err)
 			must.Succeed(t, inspection.Verify(func(found storage.Finding) { t.Error(found) }))
 		})
@@ -164,7 +165,7 @@ func TestManifestDecidesWhoWrites(t *testing.T) {
 		f := newFollower(t)
 		stored := func(version string, promoted bool) {
 			data, _ := vfs.ReadFile(f.dir(), f.manifest(), 1<<20)
-			state, err := storage.ReadMirrorState(f.dir())
+			state, err := logtool.ReadMirrorState(f.dir())
 			if err != nil || state.Promoted != promoted || !strings.HasPrefix(string(data), `{"version":`+version) {
 				t.Errorf("state %+v, %v, of %s", state, err, data)
 			}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/claim"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
@@ -191,7 +192,7 @@ func TestRemovalThatIsNoProof(t *testing.T) {
 			must.Succeed(t, err)
 			must.Succeed(t, root.Mkdir(name))
 			dir := lenientDir{root, lenientFS{rmdir: func(func() error) error { return race(root) }}}
-			must.Succeed(t, storage.RemoveClaim(dir, name))
+			must.Succeed(t, claim.Remove(dir, name))
 		})
 	}
 }

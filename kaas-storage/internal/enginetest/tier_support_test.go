@@ -13,6 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
@@ -102,8 +103,8 @@ func (f *tiered) upload(timestamps ...int64) {
 	}
 }
 
-func (f *tiered) objects() []storage.RemoteSegment {
-	segments, err := storage.ListRemoteSegments(f.t.Context(), f.store, f.options.RemotePrefix)
+func (f *tiered) objects() []logtool.RemoteSegment {
+	segments, err := logtool.ListRemoteSegments(f.t.Context(), f.store, f.options.RemotePrefix)
 	must.Succeed(f.t, err)
 	return segments
 }

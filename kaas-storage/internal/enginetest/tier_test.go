@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
@@ -41,7 +42,7 @@ func TestTiered(t *testing.T) {
 		f.is("2 <nil>", newest.Offset, err)
 		f.tier()
 		f.has("2 3 4 2")
-		inspection, err := storage.Inspect(f.dir())
+		inspection, err := logtool.Inspect(f.dir())
 		must.Succeed(t, err)
 		must.Succeed(t, inspection.Verify(func(found storage.Finding) { t.Error(found) }))
 	})
@@ -117,7 +118,7 @@ func TestTiered(t *testing.T) {
 		f.has("2 4 5 3")
 	})
 	run("restore", func(t *testing.T, f *tiered) {
-		later := storage.RemoteKey{End: 2, Epoch: f.Epoch(), Run: 1}
+		later := logtool.RemoteKey{End: 2, Epoch: f.Epoch(), Run: 1}
 		must.Succeed(t, f.store.Put(t.Context(), "p/"+later.String(), remote.Bytes([]byte("x"))))
 		f.take()
 		f.upload(1, 2, 3)

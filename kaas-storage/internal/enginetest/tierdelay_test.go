@@ -14,6 +14,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -176,7 +177,7 @@ func rewriteWithoutHistory(t *testing.T, dir vfs.Dir, name string) {
 	var known struct {
 		LocalStart int64               `json:"localStart"`
 		LastUpload int64               `json:"lastUpload"`
-		Runs       []storage.RemoteRun `json:"runs"`
+		Runs       []logtool.RemoteRun `json:"runs"`
 	}
 	must.Succeed(t, json.Unmarshal(file.Body["remote"], &known))
 	file.Body["remote"], _ = json.Marshal(known)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 )
 
 func (f *tiered) loseObjects(indexes ...int) {
@@ -59,7 +60,7 @@ func TestRestoreUploadsLocalRecordsAgain(t *testing.T) {
 		f.upload(3, 4)
 		f.loseObjects(2, 3)
 		must.Succeed(t, f.Handover(t.Context()))
-		plan, err := storage.PlanRemoteRestore(t.Context(), f.dir(), storage.RemoteRestoreOptions{Store: f.store, Prefix: "p/", LogEnd: 4})
+		plan, err := logtool.PlanRemoteRestore(t.Context(), f.dir(), logtool.RemoteRestoreOptions{Store: f.store, Prefix: "p/", LogEnd: 4})
 		must.Succeed(t, err)
 		must.Succeed(t, plan.Apply(f.dir()))
 		f.take()

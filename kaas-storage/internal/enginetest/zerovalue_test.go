@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -153,14 +154,14 @@ func TestTakeAndMoveZeroOptions(t *testing.T) {
 }
 
 func TestRemoteRestoreZeroOptions(t *testing.T) {
-	eachField(t, func(t *testing.T, field string, leaveOut func(*storage.RemoteRestoreOptions)) {
+	eachField(t, func(t *testing.T, field string, leaveOut func(*logtool.RemoteRestoreOptions)) {
 		b := newBench(t, vfs.NewMem(0), storage.Options{})
 		p := b.take()
 		appendDurable(t, p, records(t, "a", 3, 1000))
 		must.Succeed(t, p.Handover(t.Context()))
-		o := storage.RemoteRestoreOptions{Store: remote.NewFS(vfs.NewMem(0)), Prefix: "p/", LogEnd: 3, Rebuild: true}
+		o := logtool.RemoteRestoreOptions{Store: remote.NewFS(vfs.NewMem(0)), Prefix: "p/", LogEnd: 3, Rebuild: true}
 		leaveOut(&o)
-		plan, err := storage.PlanRemoteRestore(t.Context(), b.dir(), o)
+		plan, err := logtool.PlanRemoteRestore(t.Context(), b.dir(), o)
 		if (err != nil) != slices.Contains([]string{"Store", "Prefix", "LogEnd"}, field) || err == nil && plan.LogStart != 0 {
 			t.Errorf("%+v, %v", plan, err)
 		}

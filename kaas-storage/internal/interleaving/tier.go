@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -18,7 +19,7 @@ const remotePrefix = "p/"
 type bucket struct {
 	store   remote.Store
 	network Owner    // of the requests that arrive late
-	deleted sync.Map // by storage.RemoteKey; a DELETE counts from when it is sent, and forever
+	deleted sync.Map // by logtool.RemoteKey; a DELETE counts from when it is sent, and forever
 }
 
 func (b *bucket) open(o *Owner) remote.Store {
@@ -29,7 +30,7 @@ func (b *bucket) open(o *Owner) remote.Store {
 		if o.judging.Load() || op.Kind == remotetest.Get || op.After && op.Kind != remotetest.List {
 			return nil
 		}
-		k, _ := storage.ParseRemoteKey(strings.TrimPrefix(op.Key, remotePrefix))
+		k, _ := logtool.ParseRemoteKey(strings.TrimPrefix(op.Key, remotePrefix))
 		if op.Kind == remotetest.Delete {
 			b.deleted.Store(k, true)
 		}
@@ -62,7 +63,7 @@ func Tier(c storage.RemoteConfig) Step {
 // DELETE was sent. It makes the judge read the whole log again.
 func (j *judge) compareStore(l *leadership) {
 	b, next, end := &j.world.bucket, l.offsets.LogStart, l.partition.Tiers().TieredEnd
-	segments, err := storage.ListRemoteSegments(context.Background(), b.store, remotePrefix)
+	segments, err := logtool.ListRemoteSegments(context.Background(), b.store, remotePrefix)
 	for _, s := range segments {
 		if _, deleted := b.deleted.Load(s.RemoteKey); !deleted && s.Base <= next {
 			next = max(next, s.End)

@@ -41,7 +41,7 @@ func (d watchedDir) Hold(name string) (vfs.Claim, error) {
 	return claim, nil
 }
 
-// Rmdir recognizes the handle by which storage.RemoveClaim confirms a removal: it is the only one
+// Rmdir recognizes the handle by which claim.Remove confirms a removal: it is the only one
 // whose claim is removed before its first check.
 func (d watchedDir) Rmdir(name string) error {
 	if claim := d.owner.unchecked.Load(); claim != nil && claim.name == name {

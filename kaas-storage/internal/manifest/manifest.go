@@ -364,3 +364,11 @@ func Successor(old *Manifest, epoch logdir.Epoch) *Manifest {
 func (m *Manifest) LastSegment() (int64, bool) {
 	return m.RecoverySegment, m.RecoveryPoint > m.OwnFirst
 }
+
+// InitEmpty is Init for a directory that the caller's own Mkdir has made. It saves the listing by
+// which Init makes sure that the directory has had no leader, because that Mkdir proves the same. It
+// also succeeds if another caller has initialized the partition meanwhile, and the first leader has
+// removed this caller's temporary file as garbage.
+func InitEmpty(dir vfs.Dir, floor logdir.Epoch) error {
+	return (&Manifest{Epoch: floor}).WriteFirst(dir)
+}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -121,7 +122,7 @@ func TestLostManifestIsDamage(t *testing.T) {
 		defer dir.Close()
 		dir.Remove("manifest.00000000") // unless the writer has
 		if must.Succeed(t, dir.Remove("manifest.00000001")); olderIsLeft {
-			must.Succeed(t, storage.InitEmptyPartition(dir, 0))
+			must.Succeed(t, manifest.InitEmpty(dir, 0))
 		}
 		_, reading := storage.OpenReader(disk, "p")
 		_, writing := storage.OpenLog(t.Context(), disk, "p")

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
@@ -180,7 +181,7 @@ func TestWriterRollsAfterEachListing(t *testing.T) {
 	dir, err := busy.OpenDir("p")
 	must.Succeed(t, err)
 	defer dir.Close()
-	if inspection, err := storage.Inspect(dir); err != nil || len(inspection.Segments) != 8 {
+	if inspection, err := logtool.Inspect(dir); err != nil || len(inspection.Segments) != 8 {
 		t.Errorf("Inspect finds %+v, %v", inspection, err)
 	}
 }

@@ -45,7 +45,12 @@ type Repair struct {
 	// MissingBytes is how much more free space the repair needs. Only a dry run sets it.
 	MissingBytes int64 `json:"missingBytes,omitempty"`
 
-	// A dry run leaves these for the repair that gets its report as Options.Plan; see planRepair.
+	Basis Basis `json:"-"`
+}
+
+// Basis is what a dry run leaves for the repair that gets its report as Options.Plan; see
+// planRepair.
+type Basis struct {
 	epoch     logdir.Epoch // of the manifest that the dry run has read
 	journaled []byte       // the batches that it has found in the journal
 }
@@ -70,8 +75,8 @@ func DryRun(ctx context.Context, dir vfs.Dir, o Options) (report *Repair, _ erro
 		}
 		before := report
 		report = &plan.report
-		report.epoch = plan.old.Epoch
-		report.journaled = plan.journal.Batches
+		report.Basis.epoch = plan.old.Epoch
+		report.Basis.journaled = plan.journal.Batches
 		confirmed := before != nil && slices.Equal(before.Findings, report.Findings)
 		if len(report.Findings) == 0 || confirmed {
 			return report, plan.checkSpace(o.Volume)
@@ -149,8 +154,8 @@ func planRepair(ctx context.Context, dir vfs.Dir, o Options, c *claim.Claim) (*r
 	// If the leader has handed over since the dry run, the manifest no longer names the journal,
 	// whose batches may be the only intact copy. The dry run's copy of them is used instead. It is
 	// still right, because an offset is written once within an epoch.
-	if o.Plan != nil && o.Plan.epoch == r.old.Epoch && len(r.journal.Batches) == 0 {
-		r.journal.Batches = o.Plan.journaled
+	if o.Plan != nil && o.Plan.Basis.epoch == r.old.Epoch && len(r.journal.Batches) == 0 {
+		r.journal.Batches = o.Plan.Basis.journaled
 	}
 	var err error
 	// The listing follows the journal's fence, because until then the old leader can acknowledge

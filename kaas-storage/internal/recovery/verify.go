@@ -29,7 +29,7 @@ type Finding struct {
 	Damage bool `json:"damage"`
 }
 
-// Verify reads the whole log and reports its findings; see storage.Inspection.Verify.
+// Verify reads the whole log and reports its findings; see logtool.Inspection.Verify.
 func (l *View) Verify(report func(Finding)) error {
 	v := &verifier{log: l, report: report, next: -1}
 	for _, s := range l.Segments {
@@ -60,7 +60,7 @@ func (l *View) Verify(report func(Finding)) error {
 	return err
 }
 
-// VerifySegment reads one segment; see storage.Inspection.VerifySegment.
+// VerifySegment reads one segment; see logtool.Inspection.VerifySegment.
 func (l *View) VerifySegment(index int, report func(Finding)) error {
 	s := l.Segments[index]
 	v := &verifier{log: l, report: report, next: s.Base}

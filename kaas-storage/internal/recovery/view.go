@@ -10,7 +10,7 @@ import (
 )
 
 // View is a log as its directory shows it to a process that makes no claim, and so fences no
-// leader. storage.Inspect builds one, to describe, read or verify a log that may be in use.
+// leader. logtool.Inspect builds one, to describe, read or verify a log that may be in use.
 type View struct {
 	Dir      vfs.Dir
 	Journals vfs.Dir // the parent of the journals; nil if a verification is to ignore them

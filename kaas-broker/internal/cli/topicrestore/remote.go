@@ -16,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
@@ -31,7 +32,7 @@ type remotePlan []remotePartition
 type remotePartition struct {
 	// start is above logStart if remote records are missing.
 	logStart, start int64
-	segments        []storage.RemoteSegment // to copy
+	segments        []logtool.RemoteSegment // to copy
 }
 
 func (p remotePlan) needed() bool { return p.bytes() > 0 }
@@ -66,7 +67,7 @@ func (p remotePlan) describeGaps(topic string) (lines []string) {
 
 // planRemote compares the topic's manifests with the store, if some records are only there.
 func (r *restore) planRemote(ctx context.Context, t *topic) (remotePlan, error) {
-	plan, logs := make(remotePlan, len(t.partitions)), make([]*storage.Inspection, len(t.partitions))
+	plan, logs := make(remotePlan, len(t.partitions)), make([]*logtool.Inspection, len(t.partitions))
 	for i, p := range t.partitions {
 		log, err := readManifest(r.backup.Index(), p)
 		if err != nil {
@@ -99,22 +100,22 @@ func (r *restore) planRemote(ctx context.Context, t *topic) (remotePlan, error) 
 	return plan, err
 }
 
-func (p *remotePartition) list(ctx context.Context, store remote.Store, prefix string, log *storage.Inspection) error {
+func (p *remotePartition) list(ctx context.Context, store remote.Store, prefix string, log *logtool.Inspection) error {
 	return withRetries(ctx, func(ctx context.Context) error {
-		listed, err := storage.ListRemoteSegments(ctx, store, prefix)
+		listed, err := logtool.ListRemoteSegments(ctx, store, prefix)
 		p.start, p.segments = log.ReadableWith(listed)
 		return err
 	})
 }
 
 // readManifest accepts that the segments are missing, because an index has none.
-func readManifest(index *snapshots.Snapshot, p snapshots.Located) (*storage.Inspection, error) {
+func readManifest(index *snapshots.Snapshot, p snapshots.Located) (*logtool.Inspection, error) {
 	dir, err := index.OpenPartition(p)
 	if err != nil {
 		return nil, err
 	}
 	defer dir.Close()
-	log, err := storage.Inspect(dir)
+	log, err := logtool.Inspect(dir)
 	if log == nil || log.Manifest == "" {
 		return nil, err
 	}

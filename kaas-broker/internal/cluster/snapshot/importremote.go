@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -82,14 +83,14 @@ func (b *cloneBuilder) checkRemote(ctx context.Context, p snapshots.Located) (st
 		return 0, false, err
 	}
 	defer dir.Close()
-	log, err := storage.Inspect(dir)
+	log, err := logtool.Inspect(dir)
 	if err != nil {
 		return 0, false, err
 	}
-	var listed []storage.RemoteSegment
+	var listed []logtool.RemoteSegment
 	if id := b.request.Import.ID; id != uuid.Nil && log.Remote != nil {
 		prefix := storage.RemotePrefix(b.Stores.Cluster.ClusterID(), b.request.Target, id.String(), p.Index)
-		if listed, err = storage.ListRemoteSegments(ctx, b.RemoteOwner.Store(), prefix); err != nil {
+		if listed, err = logtool.ListRemoteSegments(ctx, b.RemoteOwner.Store(), prefix); err != nil {
 			return 0, false, fmt.Errorf("list its remote segments: %w", err)
 		}
 	}

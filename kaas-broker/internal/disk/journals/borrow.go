@@ -9,6 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/latemarkers"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -66,7 +67,7 @@ func (u *Unbinder) StoreMarker(ctx context.Context, t *assignment.Topic, index i
 // would interrupt the other partitions of a leader that is still closing this one.
 func awaitUnbound(ctx context.Context, dir vfs.Dir) error {
 	for range unbindGrace / unbindPoll {
-		if journal, _ := storage.BoundJournal(dir); journal == "" { // the takeover reports errors
+		if journal, _ := logtool.BoundJournal(dir); journal == "" { // the takeover reports errors
 			return nil
 		}
 		if err := retry.Sleep(ctx, unbindPoll); err != nil {

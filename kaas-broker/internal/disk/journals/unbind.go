@@ -13,6 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/latemarkers"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -46,7 +47,7 @@ func (p partition) String() string {
 // would keep its journal from being removed for as long as the topic is kept.
 func (u *Unbinder) SoftDeleted(ctx context.Context) error {
 	return u.each(ctx, partitionsIn(u.Current(), assignment.Kept), func(_ partition, dir vfs.Dir) (bool, error) {
-		journal, err := storage.BoundJournal(dir)
+		journal, err := logtool.BoundJournal(dir)
 		return journal != "", err
 	})
 }
@@ -145,7 +146,7 @@ func isUnbound(v *storage.Volume, location string) bool {
 		return false
 	}
 	defer dir.Close()
-	journal, err := storage.BoundJournal(dir)
+	journal, err := logtool.BoundJournal(dir)
 	return err == nil && journal == ""
 }
 

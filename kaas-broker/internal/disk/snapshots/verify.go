@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -119,7 +120,7 @@ func (c *partitionCheck) run(ctx context.Context, s *Snapshot, meter *Meter) err
 }
 
 func (c *partitionCheck) readRecords(dir vfs.Dir) error {
-	log, err := storage.Inspect(dir)
+	log, err := logtool.Inspect(dir)
 	if err != nil {
 		return c.note("the manifest", err)
 	}

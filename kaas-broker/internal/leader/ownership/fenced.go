@@ -7,6 +7,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 )
 
 // yields reports whether this broker leaves a partition to another process, now that its leadership
@@ -25,7 +26,7 @@ func (m *Manager) yields(at place, t *leadership) bool {
 	}
 	ctx, cancel := context.WithTimeout(m.ctx, m.options.TakeoverTimeout)
 	defer cancel()
-	var state storage.DirState
+	var state logtool.DirState
 	// The file calls may hang, so aside abandons them at the timeout.
 	err := aside(ctx, func() error {
 		dir, err := at.open(m.options.Volumes.Default(), t.home)
@@ -33,7 +34,7 @@ func (m *Manager) yields(at place, t *leadership) bool {
 			return err
 		}
 		defer dir.Close()
-		state, err = storage.ReadDirState(dir)
+		state, err = logtool.ReadDirState(dir)
 		return err
 	})
 	if err != nil {

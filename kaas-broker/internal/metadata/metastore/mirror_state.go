@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 )
 
@@ -110,7 +111,7 @@ func (s *Store) checkPromoted(ctx context.Context, t *assignment.Topic) error {
 			if err != nil {
 				return err
 			}
-			state, err = storage.ReadMirrorState(dir)
+			state, err = logtool.ReadMirrorState(dir)
 			return errors.Join(err, dir.Close())
 		})
 		if err = cmp.Or(err, ctx.Err()); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 )
@@ -95,7 +96,7 @@ func checkEmpty(ctx context.Context, t *assignment.Topic, isEmpty func(context.C
 }
 
 func (s *Store) looksEmpty(ctx context.Context, t *assignment.Topic, partition int32) (bool, error) {
-	var log *storage.Inspection
+	var log *logtool.Inspection
 	home := t.Partitions[partition].Home()
 	err := onVolume(ctx, s.options.Volumes, home.Volume, func(v *storage.Volume) error {
 		dir, err := topicdir.OpenPartition(v, dirsOf(t), partition, storage.Epoch(home.Copy))
@@ -103,14 +104,14 @@ func (s *Store) looksEmpty(ctx context.Context, t *assignment.Topic, partition i
 			return err
 		}
 		defer dir.Close()
-		log, err = storage.Inspect(dir)
+		log, err = logtool.Inspect(dir)
 		return err
 	})
 	if err != nil {
 		return false, err
 	}
 	// A leader creates a segment for its first batch, which may still be in the write buffer.
-	written := slices.ContainsFunc(log.Segments, func(f storage.SegmentInfo) bool { return f.Valid > 0 || f.End < 0 })
+	written := slices.ContainsFunc(log.Segments, func(f logtool.SegmentInfo) bool { return f.Valid > 0 || f.End < 0 })
 	return log.LogStart == 0 && log.Recovery.Offset == 0 && !written, nil
 }
 

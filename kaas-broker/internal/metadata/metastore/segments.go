@@ -8,6 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 )
 
@@ -42,7 +43,7 @@ func StoredSegments(volume *storage.Volume, topic topicdir.Topic, partition int3
 		return Segments{}, err
 	}
 	defer func() { _ = dir.Close() }()
-	log, err := storage.Inspect(dir)
+	log, err := logtool.Inspect(dir)
 	if err != nil {
 		return Segments{}, err
 	}

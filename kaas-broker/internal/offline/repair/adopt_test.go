@@ -8,7 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
-	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 )
 
 func TestAdoptedMirrorTopicIsNotPromoted(t *testing.T) {
@@ -27,7 +27,7 @@ func TestAdoptedMirrorTopicIsNotPromoted(t *testing.T) {
 			r.before = metadata{mirrors: map[string]policy.Mirror{"east": {}, "west": {}}, hints: map[uuid.UUID]*assignment.Topic{{1}: c.hint}}
 			orders := &topic{
 				row:  &assignment.Topic{Name: "orders", ID: uuid.UUID{1}, State: assignment.Live},
-				dirs: map[int32][]directory{0: {{DirState: storage.DirState{HasManifest: true}, following: true}}},
+				dirs: map[int32][]directory{0: {{DirState: logtool.DirState{HasManifest: true}, following: true}}},
 			}
 			r.adopt(orders, 1)
 			r.repairMirror(orders)

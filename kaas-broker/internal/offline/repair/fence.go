@@ -13,6 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -64,5 +65,5 @@ func fenceLogs(ctx context.Context, root vfs.Dir, paths []string) error {
 			return fmt.Errorf("fence the leader of %s: %w", path, err)
 		}
 	}
-	return storage.FenceJournals(root)
+	return logtool.FenceJournals(root)
 }

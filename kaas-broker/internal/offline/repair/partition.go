@@ -9,6 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -71,7 +72,7 @@ func (r *repair) take(ctx context.Context, t *topic, index int32) (*storage.Part
 	if err != nil {
 		return nil, err
 	}
-	if err := storage.UndoMove(dir); err != nil {
+	if err := logtool.UndoMove(dir); err != nil {
 		return nil, errors.Join(err, dir.Close())
 	}
 	o := storage.TakeOptions{Label: label, Volume: r.Volumes[home.Volume], Config: config, MinEpoch: highest + epochJump}

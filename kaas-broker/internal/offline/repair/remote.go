@@ -9,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -56,7 +57,7 @@ func (r *repair) planRemote(ctx context.Context, t *topic, index int32) error {
 	if err != nil {
 		return err
 	}
-	o := storage.RemoteRestoreOptions{
+	o := logtool.RemoteRestoreOptions{
 		Store: r.Remote.Store, Prefix: r.remotePrefix(t.row.Name, t.row.ID, index), LogEnd: p.Offsets().LogEnd, Rebuild: r.Remote.Mode == Recover,
 		LastHeader: lastHeader(p),
 	}
@@ -65,7 +66,7 @@ func (r *repair) planRemote(ctx context.Context, t *topic, index int32) error {
 	}
 	return r.inPartition(t, index, func(dir vfs.Dir) error {
 		return withRetries(ctx, func(ctx context.Context) error {
-			plan, err := storage.PlanRemoteRestore(ctx, dir, o)
+			plan, err := logtool.PlanRemoteRestore(ctx, dir, o)
 			r.mutex.Lock()
 			defer r.mutex.Unlock()
 			r.plans[partitionID{t.row.ID, index}] = plan
@@ -92,7 +93,7 @@ func lastHeader(p *storage.Partition) string {
 	return string(header)
 }
 
-func (r *repair) plan(t *topic, index int32) *storage.RemoteRestore {
+func (r *repair) plan(t *topic, index int32) *logtool.RemoteRestore {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	return r.plans[partitionID{t.row.ID, index}]
@@ -117,7 +118,7 @@ func (r *repair) applyRemote(_ context.Context, t *topic, index int32) error {
 	})
 }
 
-func (r *repair) reportRecovery(plan *storage.RemoteRestore, label, path string) {
+func (r *repair) reportRecovery(plan *logtool.RemoteRestore, label, path string) {
 	switch last := plan.RemoteEnd - 1; {
 	case plan.Rebuilds:
 		r.reportLossf("partition %s: recovered offsets %d to %d from remote storage; later records, if any, were not uploaded and are lost",
@@ -138,7 +139,7 @@ func (r *repair) reportRecovery(plan *storage.RemoteRestore, label, path string)
 	}
 }
 
-func (r *repair) reportMissing(plan *storage.RemoteRestore, label string) {
+func (r *repair) reportMissing(plan *logtool.RemoteRestore, label string) {
 	if plan.Expired > 0 && !plan.Rebuilds {
 		r.reportLossf("partition %s: the log start moves to %d, past remote segments that have expired", label, plan.LogStart)
 	}
@@ -152,11 +153,11 @@ func (r *repair) reportMissing(plan *storage.RemoteRestore, label string) {
 }
 
 // adviseOnMissing names delete-records only where that deletes nothing but missing offsets.
-func (r *repair) adviseOnMissing(plan *storage.RemoteRestore, label string, dir vfs.Dir) error {
+func (r *repair) adviseOnMissing(plan *logtool.RemoteRestore, label string, dir vfs.Dir) error {
 	if len(plan.Missing) == 0 {
 		return nil
 	}
-	state, err := storage.ReadRemoteState(dir)
+	state, err := logtool.ReadRemoteState(dir)
 	if err != nil {
 		return err
 	}

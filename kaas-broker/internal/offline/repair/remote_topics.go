@@ -23,6 +23,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 )
 
@@ -79,7 +80,7 @@ func (r *repair) parseKey(key string) (name string, id uuid.UUID, index int32, o
 	id, _ = uuid.Parse(parts[2]) // after an error the key differs below
 	number, _ := strconv.ParseUint(parts[3], 10, 31)
 	name, index = parts[1], int32(number)
-	_, ok = storage.ParseRemoteKey(parts[4])
+	_, ok = logtool.ParseRemoteKey(parts[4])
 	return name, id, index, ok && key == r.remotePrefix(name, id, index)+parts[4] && catalog.ValidateName(name) == nil
 }
 
@@ -90,7 +91,7 @@ func (r *repair) describe(ctx context.Context, s *storedTopic) error {
 	work.SetLimit(parallel)
 	for index := range s.partitions {
 		read := func(ctx context.Context) error {
-			segment, text, err := storage.DescribeRemote(ctx, r.Remote.Store, r.remotePrefix(s.name, s.id, index))
+			segment, text, err := logtool.DescribeRemote(ctx, r.Remote.Store, r.remotePrefix(s.name, s.id, index))
 			if err != nil {
 				return err
 			}

@@ -44,6 +44,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 )
 
 // parallel is how many partitions are open at a time.
@@ -93,7 +94,7 @@ type repair struct {
 
 	mutex    sync.Mutex
 	ends     map[partitionID]int64 // log end offsets
-	plans    map[partitionID]*storage.RemoteRestore
+	plans    map[partitionID]*logtool.RemoteRestore
 	reported map[string]bool // an adoption surveys the volumes twice
 }
 
@@ -111,7 +112,7 @@ func Run(ctx context.Context, o Options) error {
 
 func newRepair(o Options) *repair {
 	return &repair{
-		Options: o, ends: make(map[partitionID]int64), plans: make(map[partitionID]*storage.RemoteRestore), reported: make(map[string]bool),
+		Options: o, ends: make(map[partitionID]int64), plans: make(map[partitionID]*logtool.RemoteRestore), reported: make(map[string]bool),
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -28,7 +29,7 @@ type topic struct {
 
 // directory is one of a partition's, on any volume.
 type directory struct {
-	storage.DirState
+	logtool.DirState
 
 	home assignment.Home
 	// Its manifest follows the source of a mirror, or accepts producers.
@@ -124,16 +125,16 @@ func scan(name string, volume *storage.Volume, topics map[uuid.UUID]*topic) erro
 }
 
 func readDirectory(dir vfs.Dir, home assignment.Home) (directory, error) {
-	state, err := storage.ReadDirState(dir)
+	state, err := logtool.ReadDirState(dir)
 	if err != nil {
 		return directory{}, err
 	}
 	d := directory{DirState: state, home: home}
 	// A manifest that cannot be read says nothing. The takeover reports it if it is needed.
-	if mirror, err := storage.ReadMirrorState(dir); err == nil {
+	if mirror, err := logtool.ReadMirrorState(dir); err == nil {
 		d.following, d.writable = mirror.Following, !mirror.Following
 	}
-	if remote, err := storage.ReadRemoteState(dir); err == nil && remote != nil {
+	if remote, err := logtool.ReadRemoteState(dir); err == nil && remote != nil {
 		d.tiered = len(remote.Runs) > 0
 	}
 	return d, nil

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -45,7 +46,7 @@ func TestJournalMovesWithItsRoot(t *testing.T) {
 		w.blackout(nothing)
 		w.root = ""
 		w.withDir(".", func(root vfs.Dir) error {
-			w.expect(storage.FenceJournals(root) == nil, "fencing fails where no journal is")
+			w.expect(logtool.FenceJournals(root) == nil, "fencing fails where no journal is")
 			_, err := root.Stat(storage.JournalDir)
 			w.expect(err != nil, "the journal lies outside of its root")
 			return errors.Join(root.Rename("cluster", "moved"), root.Sync())

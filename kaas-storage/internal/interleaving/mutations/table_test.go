@@ -163,7 +163,7 @@ var takeovers = []mutation{
 	one("a deletion does not fence the journal", "TestDeletionFencesTheJournal/readable_manifest",
 		engine+"destroy.go", "case err == nil && m.Journal == nil:", "case err == nil:"),
 	one("a deletion fences nothing without a manifest", "TestDeletionFencesTheJournal/unreadable_manifest",
-		engine+"destroy.go", "return FenceJournals(root)", "return nil"),
+		engine+"destroy.go", "return recovery.FenceJournals(root)", "return nil"),
 }
 
 var sweeping = []mutation{
@@ -187,7 +187,7 @@ func (m mutation) in(dir string) mutation {
 
 var formats = []mutation{
 	one("moving the cluster directory fences no journal", "TestMoveKeepsTheLevelAndFencesJournals",
-		engine+"clusterdir/move.go", "storage.FenceJournals(m.from)", "storage.FenceJournals(m.to)").in(engine + "clusterdir"),
+		engine+"clusterdir/move.go", "logtool.FenceJournals(m.from)", "logtool.FenceJournals(m.to)").in(engine + "clusterdir"),
 	one("older releases accept the directory while the level is lowered", "TestVersionFollowsTheCeiling",
 		engine+"clusterdir/identity.go", "case i.Format.Ceiling > BaseLevel:", "case i.Format.Target > BaseLevel:").in(engine + "clusterdir"),
 	one("a broker starts beside others of a lower level", "TestStartBesideBrokersOfALowerLevelChangesNothing",

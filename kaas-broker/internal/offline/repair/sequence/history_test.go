@@ -10,6 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 )
 
 const plain = -1 // in place of a producer id
@@ -175,7 +176,7 @@ func (w *world) switchTieringOffAndOn() {
 	c := w.config
 	c.Remote.Enabled, c.Remote.DeleteOnDisable = false, true
 	w.Log("switch tiering off and on")
-	state, err := storage.ReadRemoteState(w.dir())
+	state, err := logtool.ReadRemoteState(w.dir())
 	if must.Succeed(w.T, err); state != nil {
 		w.ledger.deleteBelow(state.Repaired) // since a repair, these are remote records too
 	}

@@ -1,8 +1,10 @@
-package storage
+package logtool
 
 import (
 	"iter"
 
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/producers"
@@ -13,21 +15,21 @@ import (
 
 // Inspection describes a partition's log from its directory, without a claim and without changes.
 // If the partition has a leader, the view may be inconsistent: files may be missing, and the last
-// batch may be incomplete. To read records, use OpenReader.
+// batch may be incomplete. To read records, use storage.OpenReader.
 type Inspection struct {
-	Claims       []string        `json:"claims"`            // the names of the claims
-	MovedTo      string          `json:"movedTo,omitempty"` // the volume that it has moved to
-	Manifest     string          `json:"manifest"`          // the name of the current one
-	Journal      string          `json:"journal,omitempty"` // in the manifest; see BoundJournal
-	Epoch        Epoch           `json:"epoch"`
-	LogStart     int64           `json:"logStart"`
-	Recovery     RecoveryPoint   `json:"recoveryPoint"`
-	LeaderEpochs []LeaderEpoch   `json:"leaderEpochs"`
-	Producers    []ProducerState `json:"producers"`
-	Segments     []SegmentInfo   `json:"segments"`
-	Garbage      []string        `json:"garbage"`          // files that are no longer used
-	Mirror       *MirrorState    `json:"mirror,omitempty"` // at the recovery point, or nil
-	Remote       *RemoteState    `json:"remote,omitempty"` // nil without tiered storage
+	Claims       []string                `json:"claims"`            // the names of the claims
+	MovedTo      string                  `json:"movedTo,omitempty"` // the volume that it has moved to
+	Manifest     string                  `json:"manifest"`          // the name of the current one
+	Journal      string                  `json:"journal,omitempty"` // in the manifest; see BoundJournal
+	Epoch        storage.Epoch           `json:"epoch"`
+	LogStart     int64                   `json:"logStart"`
+	Recovery     RecoveryPoint           `json:"recoveryPoint"`
+	LeaderEpochs []LeaderEpoch           `json:"leaderEpochs"`
+	Producers    []storage.ProducerState `json:"producers"`
+	Segments     []SegmentInfo           `json:"segments"`
+	Garbage      []string                `json:"garbage"`          // files that are no longer used
+	Mirror       *storage.MirrorState    `json:"mirror,omitempty"` // at the recovery point, or nil
+	Remote       *RemoteState            `json:"remote,omitempty"` // nil without tiered storage
 
 	log recovery.View
 }
@@ -41,20 +43,20 @@ type RecoveryPoint struct {
 
 // LeaderEpoch says at which offset the records of an epoch begin.
 type LeaderEpoch struct {
-	Epoch Epoch `json:"epoch"`
-	First int64 `json:"first"`
+	Epoch storage.Epoch `json:"epoch"`
+	First int64         `json:"first"`
 }
 
 // SegmentInfo is one file of the log. The newest epoch is open: its leader may still append, so the
 // manifest does not say where its files end. A file of an older epoch can be longer than Valid,
 // because of a tail that a takeover has copied, or the late writes of a fenced leader.
 type SegmentInfo struct {
-	Name  string `json:"name"`
-	Base  int64  `json:"base"`
-	Epoch Epoch  `json:"epoch"`
-	End   int64  `json:"end"`   // next offset; -1 in the newest epoch, which is still open
-	Valid int64  `json:"valid"` // bytes that belong to the log; all in an open epoch
-	Bytes int64  `json:"bytes"` // of the file
+	Name  string        `json:"name"`
+	Base  int64         `json:"base"`
+	Epoch storage.Epoch `json:"epoch"`
+	End   int64         `json:"end"`   // next offset; -1 in the newest epoch, which is still open
+	Valid int64         `json:"valid"` // bytes that belong to the log; all in an open epoch
+	Bytes int64         `json:"bytes"` // of the file
 }
 
 // Inspect lists a partition's directory, reads its current manifest, and measures its segments. dir
@@ -106,12 +108,12 @@ func (i *Inspection) describe() {
 	i.Manifest = logdir.ManifestName(m.Epoch)
 	i.Epoch = m.Epoch
 	i.LogStart = m.LogStart
-	i.Remote = m.Remote
+	i.Remote = describeRemoteState(m.Remote)
 	if m.Journal != nil {
 		i.Journal = m.Journal.Name
 	}
 	if m.Mirror.Phase != "" {
-		i.Mirror = new(describeMirror(&m.Mirror))
+		i.Mirror = new(storage.MirrorState(m.Mirror.State()))
 	}
 	i.Recovery = RecoveryPoint{Offset: m.RecoveryPoint, Bytes: m.Recovery.ValidBytes}
 	if base, found := m.LastSegment(); found {
@@ -127,7 +129,7 @@ func (i *Inspection) describeSegments() error {
 	for _, s := range i.log.Segments {
 		size, err := logdir.SizeOf(i.log.Dir, s.Log.Name)
 		if err != nil {
-			return &StorageError{Op: "measure segment", Path: i.log.Dir.Path(), Err: err}
+			return &storage.StorageError{Op: "measure segment", Path: i.log.Dir.Path(), Err: err}
 		}
 		i.Segments = append(i.Segments, SegmentInfo{s.Log.Name.String(), s.Base, s.Epoch, s.End.Load(), s.Size, size})
 	}
@@ -148,7 +150,7 @@ func (i *Inspection) Batches(index int) iter.Seq2[PlacedBatch, error] {
 			return
 		}
 		defer file.Close()
-		s.Walk(file, yield)
+		s.Walk(file, func(b segment.PlacedBatch, err error) bool { return yield(PlacedBatch(b), err) })
 	}
 }
 
@@ -156,23 +158,23 @@ func (i *Inspection) Batches(index int) iter.Seq2[PlacedBatch, error] {
 // batches with the manifest and the indexes. It changes nothing. report is called for each finding;
 // the error is a *StorageError when the reading failed. As in a takeover, the tail may end in a
 // torn write, which is a finding but no damage. See also UseJournals.
-func (i *Inspection) Verify(report func(Finding)) error { return i.log.Verify(report) }
+func (i *Inspection) Verify(report func(storage.Finding)) error {
+	return i.log.Verify(func(f recovery.Finding) { report(storage.Finding(f)) })
+}
 
 // VerifySegment is Verify for the segment with this index in Segments, and its indexes. It does not
 // compare the segment with its neighbors, nor read a journal.
-func (i *Inspection) VerifySegment(index int, report func(Finding)) error {
-	return i.log.VerifySegment(index, report)
+func (i *Inspection) VerifySegment(index int, report func(storage.Finding)) error {
+	return i.log.VerifySegment(index, func(f recovery.Finding) { report(storage.Finding(f)) })
 }
 
 // UseJournals makes Verify read the journal of a bound partition too, which may have the only copy
 // of its last records. The journal is not fenced, so its writer is not disturbed. parent is the
-// JournalDir of the partition's volume, and must stay open.
+// storage.JournalDir of the partition's volume, and must stay open.
 func (i *Inspection) UseJournals(parent vfs.Dir) { i.log.Journals = parent }
 
 // PlacedBatch is a batch and the position of its first byte in its file.
-// Its fields are listed at [segment.PlacedBatch].
-type PlacedBatch = segment.PlacedBatch
-
-// Finding is an irregularity that Verify has found.
-// Its fields are listed at [recovery.Finding].
-type Finding = recovery.Finding
+type PlacedBatch struct {
+	Position int64
+	Batch    batch.Batch // valid until the next one
+}
