@@ -2,6 +2,7 @@
 // decides which topics exist and which broker leads each partition. It has no code of its own.
 //
 // Package balancer plans partition leadership, and is useful alone. Package declare has the types
-// for a platform that declares topics and users. The other packages serve kaas-broker, which
-// connects them.
+// for a platform that declares topics and users. Packages assignment and policy read what a
+// cluster has stored. Packages election, office, session and trust form a cluster together, and
+// kaas-broker shows how to connect them.
 package controller

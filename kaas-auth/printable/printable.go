@@ -2,9 +2,8 @@
 // It escapes line breaks, terminal escape codes, bidirectional controls and every other character
 // that is not graphic, so that such text cannot forge a line or change how its neighbors look.
 //
-// It is a utility for the other modules of kaas.
-//
-// This package is public only for the other modules of kaas.
+// [Text] escapes one string. [Lines], [JSON] and [Console] escape all that a command or a logger
+// writes.
 package printable
 
 import (

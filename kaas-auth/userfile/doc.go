@@ -2,7 +2,5 @@
 // passwords, certificates and keys. Every read has a size limit, and a file reads the same with any
 // line ends, and in UTF-8 or UTF-16.
 //
-// It is a utility for the other modules of kaas.
-//
-// This package is public only for the other modules of kaas.
+// [Read] reads a file. [Text], [Password], [Certificates] and [KeyPair] parse its bytes.
 package userfile

@@ -9,5 +9,6 @@
 // The file with the highest epoch is current. Only the controller of that epoch writes it, so a
 // replaced controller that has not noticed yet writes to a file that is no longer read.
 //
-// This package is public only for the other modules of kaas.
+// A tool can learn a cluster's topics and leaders from its directory or from a snapshot, without a
+// broker: [Read] returns the current assignment, and changes nothing.
 package assignment

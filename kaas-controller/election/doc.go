@@ -33,5 +33,6 @@
 // Each broker runs one Election for its whole lifetime. It calls Options.Serve whenever the broker
 // becomes the active controller.
 //
-// This package is public only for the other modules of kaas.
+// The election knows nothing of topics or partitions, so other processes that share a directory can
+// use it to choose one of them; see [New].
 package election

@@ -6,5 +6,5 @@
 // replaced controller that has not noticed yet writes to a file that is no longer read. Epochs are
 // never reused, and so neither are the names.
 //
-// This package is public only for the other modules of kaas.
+// A tool that copies or checks a cluster directory can use a [Kind] to find the current file.
 package epochfile

@@ -5,5 +5,6 @@
 // without an error as a lost cable does, and a host can be killed, which resets its connections as
 // a dying process does. A frozen process is a host that is cut from all others.
 //
-// This package is public only for the other modules of kaas.
+// Its listeners and connections are those of package net, so any server and client can use them. Begin
+// with [New].
 package memnet

@@ -8,5 +8,6 @@
 // The file holds password verifiers, so only this process's user may read it. All brokers get each
 // new policy on their sessions (package session).
 //
-// This package is public only for the other modules of kaas.
+// A tool can audit a cluster's users and ACLs from its directory or from a snapshot, without a
+// broker: [Read] returns the current policy, and changes nothing.
 package policy

@@ -13,5 +13,7 @@
 // Brokers prove their node ids by certificates (package trust). Without TLS, which only tests use,
 // node ids are not verified.
 //
-// This package is public only for the other modules of kaas.
+// To form a cluster, a program runs a [Server] and a [Client] on each node, and gives the server the
+// controller of package office while that node is elected. [Ask] tells whether a node is the active
+// controller.
 package session

@@ -12,5 +12,6 @@
 // All keys in the directory are trusted side by side, and the oldest signs. So a key is replaced in
 // two steps, at least a minute apart: add a newer one, then remove the old one.
 //
-// This package is public only for the other modules of kaas.
+// The results are plain TLS configurations, so any service between processes that share a directory can
+// use them. [Peer] returns the node id that a connection has proved.
 package trust

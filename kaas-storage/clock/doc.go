@@ -6,5 +6,5 @@
 // backward jump at once, because that only keeps data for longer. A process that starts with a
 // wrong clock trusts it, unless it knows an earlier time (see [Resume]).
 //
-// This package is public only for the other modules of kaas.
+// Any program that deletes data by its age can take its time from [New].
 package clock

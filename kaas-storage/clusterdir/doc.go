@@ -21,5 +21,6 @@
 // A Dir is safe for concurrent use. Open it, Claim it, run Watch beside whatever serves from it,
 // and Close it last.
 //
-// This package is public only for the other modules of kaas.
+// Tools that work on a stopped cluster use [Move] to move its directory, and [RebuildIdentity] to replace
+// a lost cluster.json.
 package clusterdir

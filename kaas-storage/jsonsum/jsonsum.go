@@ -6,7 +6,7 @@
 // The field is optional. Releases without it ignore the field, and drop it when they rewrite a
 // file.
 //
-// This package is public only for the other modules of kaas.
+// Call [Add] on an encoded object before storing it, and [Check] before decoding it.
 package jsonsum
 
 import (

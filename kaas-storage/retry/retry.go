@@ -1,8 +1,7 @@
-// Package retry has exponential backoff and a sleep that a context interrupts, for kaas-storage and
-// the modules that depend on it. Callers keep their own loops, because each decides differently
-// which errors to retry and what else wakes it up.
+// Package retry has exponential backoff and a sleep that a context interrupts. Callers keep their own
+// loops, because each decides differently which errors to retry and what else wakes it up.
 //
-// This package is public only for the other modules of kaas.
+// [Delay] returns the backoff after a number of failures, and [Sleep] waits for it.
 package retry
 
 import (

@@ -10,5 +10,6 @@
 // Only evidence of a possible loss makes a volume unsafe. Any other failure means that the check
 // could not be completed.
 //
-// This package is public only for the other modules of kaas.
+// A program that embeds a log can offer the same check to its own users: [Run] runs one side or both,
+// and [Help] describes the options.
 package storagecheck

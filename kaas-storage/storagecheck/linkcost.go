@@ -13,8 +13,6 @@ import (
 
 // LinkCost says whether a hard link takes as much of a volume's free space as a copy does.
 // JuiceFS's directory quotas count links in that way.
-//
-// It is exported for kaas-broker. Programs that embed a log do not need it.
 type LinkCost string
 
 // The results of MeasureLinks.
@@ -37,8 +35,6 @@ const (
 
 // MeasureLinks makes and removes hard links in dir, and watches the free space of disk. It uses at
 // most budget bytes. It takes 10 seconds if links are free, and at most 40.
-//
-// It is exported for kaas-broker. Programs that embed a log do not need it.
 func MeasureLinks(ctx context.Context, disk vfs.FS, dir vfs.Dir, budget int64) (LinkCost, error) {
 	if err := context.Cause(ctx); err != nil {
 		return LinksUnclear, err

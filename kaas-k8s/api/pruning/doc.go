@@ -9,5 +9,6 @@
 // Controllers keep in force what they applied last, and avoid writing to such a resource. A write
 // erases the field from etcd. Without one, the field returns with the CRD.
 //
-// This package is public only for the other modules of kaas.
+// Any controller of these resources needs that protection: give each object to [Detector.Check] before
+// acting on it.
 package pruning

@@ -7,5 +7,6 @@
 //
 // A team can write every part of its resources, also the status, and every Secret of its namespace.
 //
-// This package is public only for the other modules of kaas.
+// A linter or an admission webhook can apply the same rules before a resource reaches the cluster. [Parse]
+// reads the list of teams.
 package teams

@@ -4,6 +4,4 @@
 // current. So a broker starts without the operator and without the API server. The file has a line
 // LISTENER=HOST:PORT for each listener whose address is known. Beside it, a file POD.LISTENER.pending
 // exists while the load balancer or route for that address is missing.
-//
-// This package is public only for the other modules of kaas.
 package addresses

@@ -5,6 +5,4 @@
 // The operator derives the condition Ready from those fields and from the pods, because a dead
 // broker cannot report its own death. In turn, the controller sets Ready to Unknown when the
 // operator has died.
-//
-// This package is public only for the other modules of kaas.
 package clusterstatus

@@ -5,6 +5,4 @@
 // validation, of a resource that names every field of the Go type. New fields are covered without a
 // change here. A new enum value or a relaxed rule is not noticed: the API server refuses those
 // openly when a user applies them.
-//
-// This package is public only for the other modules of kaas.
 package crdcheck

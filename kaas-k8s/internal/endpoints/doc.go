@@ -9,6 +9,4 @@
 // server only while there is a fenced broker.
 //
 // [Successors] tells a stopping broker whether to serve until another pod is ready.
-//
-// This package is public only for the other modules of kaas.
 package endpoints

@@ -11,6 +11,4 @@
 // the first one running: see Options.StatefulSet. No clocks are compared.
 //
 // A Lease may be used concurrently.
-//
-// This package is public only for the other modules of kaas.
 package lease

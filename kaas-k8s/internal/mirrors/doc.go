@@ -5,6 +5,4 @@
 //
 // A mirror is paused when a list lacks its resource. That loses nothing, so unlike the deletion of a
 // KafkaTopic it needs no check that it was meant. A failed list changes nothing.
-//
-// This package is public only for the other modules of kaas.
 package mirrors

@@ -2,6 +2,4 @@
 // the broker serves its partitions. With a readiness gate of that name, Kubernetes sends clients to
 // the pod, and goes on with an upgrade, only when it does. A Pacer delays that during a
 // rolling update.
-//
-// This package is public only for the other modules of kaas.
 package readiness

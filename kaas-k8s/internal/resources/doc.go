@@ -4,6 +4,4 @@
 //
 // A Source is the way to the API server; what is known of the resources is in a Store, which each
 // kind has its own of.
-//
-// This package is public only for the other modules of kaas.
 package resources

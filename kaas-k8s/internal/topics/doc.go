@@ -27,6 +27,4 @@
 // Concurrency: steps of one topic run one after the other, and those of different topics in
 // parallel. The view has a lock of its own, which is never held during a call to the API server or
 // the cluster.
-//
-// This package is public only for the other modules of kaas.
 package topics

@@ -24,6 +24,4 @@
 //
 // Concurrency: each resource has one worker at a time. The view has a lock of its own, which is
 // never held during a call to the API server or the cluster.
-//
-// This package is public only for the other modules of kaas.
 package users
