@@ -114,7 +114,7 @@ func (e *Election) attemptIfDue(ctx context.Context, c *candidate, v view) time.
 		return pollInterval
 	}
 	lastInLine := e.options.LastInLine != nil && e.options.LastInLine()
-	timeoutLeft := c.vacancy.remaining(e.self, e.probeOf(v.controller), lastInLine, e.Lives())
+	timeoutLeft := c.vacancy.remaining(e.self, e.probeOf(v.controller), lastInLine, e.BrokerHeartbeats())
 	remaining := max(timeoutLeft, time.Until(c.notBefore))
 	// A claim also needs two listings in a row that show the same controller heartbeat and the same
 	// highest claim (vacancy.confirmed). If only that is missing, the next listing follows at once.
@@ -140,7 +140,7 @@ func (e *Election) mayClaim() bool {
 // broker, and of earlier controllers if this one is active. Such heartbeats are harmless. It runs
 // after every listing, because one may come back if a call that hung takes effect late.
 func (e *Election) removeOldHeartbeats(ctx context.Context, removals *lane, v view) {
-	_, isController := e.InOffice()
+	_, isController := e.IsActive()
 	for _, old := range v.former {
 		if old.controller && !isController {
 			continue

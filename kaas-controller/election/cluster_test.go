@@ -496,7 +496,7 @@ func (p *process) ask(ctx context.Context, address string) error {
 			return fmt.Errorf("dial: %w", syscall.ECONNREFUSED)
 		case frozen != nil:
 		default:
-			if _, holds := e.InOffice(); !holds {
+			if _, holds := e.IsActive(); !holds {
 				return election.ErrNotController
 			}
 			return nil
@@ -554,16 +554,16 @@ func (p *process) hold(ctx context.Context, given election.Term, t *term) error 
 			}
 		}
 		silent, others := 0, 0
-		for _, life := range p.election.Lives() {
-			if life.Node == p.node || life.Still {
+		for _, broker := range p.election.BrokerHeartbeats() {
+			if broker.Node == p.node || broker.Still {
 				continue
 			}
 			others++
-			if last := heard[life.Node]; time.Since(last) > 3*time.Second && time.Since(begun) > 3*time.Second {
+			if last := heard[broker.Node]; time.Since(last) > 3*time.Second && time.Since(begun) > 3*time.Second {
 				silent++
 			}
 		}
-		if 2*silent > others && others > 1 && time.Now().After(given.Settled) {
+		if 2*silent > others && others > 1 && time.Now().After(given.GraceEnd) {
 			return errCutOff
 		}
 		select {

@@ -44,10 +44,10 @@ func (c *crashEvidence) expectsFailover(now time.Time) bool {
 
 // noteRefusal records that the controller's port has refused a connection. It reports whether that
 // shows a crash.
-func (c *crashEvidence) noteRefusal(controller Controller, brokers []Life, now time.Time) bool {
+func (c *crashEvidence) noteRefusal(controller Controller, brokers []BrokerHeartbeat, now time.Time) bool {
 	// c.refuser is still the controller of the previous refusal. If that process is alive, the
 	// previous refusal came from a firewall, and this one may too.
-	refuserLives := slices.ContainsFunc(brokers, func(b Life) bool {
+	refuserLives := slices.ContainsFunc(brokers, func(b BrokerHeartbeat) bool {
 		return b.Node == c.refuser.Node && b.Incarnation == c.refuser.Incarnation && !b.Still
 	})
 	c.refuser = controller

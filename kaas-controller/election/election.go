@@ -96,9 +96,9 @@ type Election struct {
 
 	// The result of the last successful listing.
 	controller    Controller
-	hasController bool      // there is a controller heartbeat
-	readAt        time.Time // when that listing began
-	lives         lives     // the heartbeats of all brokers; see Lives
+	hasController bool             // there is a controller heartbeat
+	readAt        time.Time        // when that listing began
+	tracker       heartbeatTracker // the heartbeats of all brokers; see BrokerHeartbeats
 
 	// What the network has shown.
 	refusedEpoch storage.Epoch // of the controller that refused the last probe, or noEpoch
@@ -210,9 +210,9 @@ func (e *Election) LastRead() time.Time {
 	return e.readAt
 }
 
-// InOffice returns the epoch at which this broker believes itself to be the active controller. It
+// IsActive returns the epoch at which this broker believes itself to be the active controller. It
 // is the answer to another broker's Options.Ask.
-func (e *Election) InOffice() (storage.Epoch, bool) {
+func (e *Election) IsActive() (storage.Epoch, bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.ownEpoch == nil {
@@ -221,12 +221,12 @@ func (e *Election) InOffice() (storage.Epoch, bool) {
 	return *e.ownEpoch, true
 }
 
-// Lives returns all brokers' heartbeats as of the last listing, about a second ago at most, in
+// BrokerHeartbeats returns all brokers' heartbeats as of the last listing, about a second ago at most, in
 // order of node ids. A broker that has shut down cleanly has none.
-func (e *Election) Lives() []Life {
+func (e *Election) BrokerHeartbeats() []BrokerHeartbeat {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.lives.list()
+	return e.tracker.list()
 }
 
 // Watch sends to ch whenever Controller changes, without blocking. Give ch a buffer of one, and
@@ -248,7 +248,7 @@ func (e *Election) Watch(ch chan<- struct{}) (stop func()) {
 func (e *Election) publish(v view) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.lives.note(v)
+	e.tracker.note(v)
 	e.readAt = v.began
 	listed := Controller{
 		Epoch:       v.controller.epoch,

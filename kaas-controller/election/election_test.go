@@ -178,7 +178,7 @@ func TestTroubles(t *testing.T) {
 				c.each(func(p *process) { p.hang(false) })
 				time.Sleep(5 * time.Second)
 				if by := c.elected(); by != former {
-					c.Errorf("broker %d took the office from broker %d, which could show itself as little as all others", by.node, former.node)
+					c.Errorf("broker %d took over from broker %d, which could show itself as little as all others", by.node, former.node)
 				}
 			},
 			limit: 20100 * time.Millisecond,

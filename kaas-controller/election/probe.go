@@ -34,7 +34,7 @@ func (e *Election) probeController(ctx context.Context) {
 		}
 		wait = probeInterval
 		controller, known := e.Controller()
-		_, isController := e.InOffice()
+		_, isController := e.IsActive()
 		if isController || !known || controller.Node == e.options.Node || e.options.InSession() {
 			continue
 		}
@@ -63,7 +63,7 @@ func (e *Election) noteAnswer(controller Controller, err error) {
 	if !closed {
 		return
 	}
-	crashed := e.evidence.noteRefusal(controller, e.lives.list(), time.Now())
+	crashed := e.evidence.noteRefusal(controller, e.tracker.list(), time.Now())
 	if crashed {
 		wake(e.listNow)
 	}

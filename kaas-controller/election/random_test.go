@@ -134,12 +134,12 @@ func (c *cluster) settle() {
 		if controller == nil || !ok || found.Node != controller.node || found.Incarnation != controller.incarnation {
 			c.Errorf("broker %d finds %+v, %t", p.node, found, ok)
 		}
-		for _, life := range p.election.Lives() {
-			if life.Still {
-				c.Errorf("broker %d takes %d for dead", p.node, life.Node)
+		for _, broker := range p.election.BrokerHeartbeats() {
+			if broker.Still {
+				c.Errorf("broker %d takes %d for dead", p.node, broker.Node)
 			}
 		}
-		if lives := len(p.election.Lives()); lives != int(c.brokers) {
+		if lives := len(p.election.BrokerHeartbeats()); lives != int(c.brokers) {
 			c.Errorf("broker %d sees signs of %d brokers", p.node, lives)
 		}
 	}

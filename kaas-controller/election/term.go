@@ -17,7 +17,7 @@ import (
 const (
 	controllerHeartbeatInterval = 500 * time.Millisecond // between two renewals of the controller's heartbeat
 	claimCheckInterval          = time.Second            // between two checks of the claim
-	gracePeriod                 = 10 * time.Second       // from the claim until Term.Settled
+	gracePeriod                 = 10 * time.Second       // from the claim until Term.GraceEnd
 	longGracePeriod             = time.Minute            // the same, if no controller was seen
 
 	// controllerRetryInterval is the interval after a failed renewal. It differs from the usual one,
@@ -31,11 +31,11 @@ type Term struct {
 	// Replaced is the node id of the controller that was presumed dead, or NoNode. The new
 	// controller need not wait for its report.
 	Replaced int32
-	// Settled is the earliest time at which the controller may resign for reaching fewer than half
+	// GraceEnd is the earliest time at which the controller may resign for reaching fewer than half
 	// of the other brokers. It is ten seconds after the claim, or a minute if there was no
 	// controller heartbeat. This prevents constant failovers among brokers that cannot reach each
 	// other.
-	Settled time.Time
+	GraceEnd time.Time
 }
 
 // NoNode is no broker's node id.
@@ -43,9 +43,9 @@ const NoNode int32 = -1
 
 func newTerm(epoch storage.Epoch, before view) Term {
 	if !before.hasController {
-		return Term{Epoch: epoch, Replaced: NoNode, Settled: time.Now().Add(longGracePeriod)}
+		return Term{Epoch: epoch, Replaced: NoNode, GraceEnd: time.Now().Add(longGracePeriod)}
 	}
-	return Term{Epoch: epoch, Replaced: before.controller.node, Settled: time.Now().Add(gracePeriod)}
+	return Term{Epoch: epoch, Replaced: before.controller.node, GraceEnd: time.Now().Add(gracePeriod)}
 }
 
 // runTerm runs one term, and returns why it ended.

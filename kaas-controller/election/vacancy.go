@@ -141,7 +141,7 @@ func (v *vacancy) note(now view) (alive bool) {
 //
 // self is this broker's heartbeat. With lastInLine, it lets all others go first if no controller
 // has a heartbeat.
-func (v *vacancy) remaining(self heartbeat, probed probe, lastInLine bool, brokers []Life) time.Duration {
+func (v *vacancy) remaining(self heartbeat, probed probe, lastInLine bool, brokers []BrokerHeartbeat) time.Duration {
 	last := v.last
 	timeout := heartbeatTimeout
 	place := placeOf(self.node, last, brokers)
@@ -184,7 +184,7 @@ func (v *vacancy) remaining(self heartbeat, probed probe, lastInLine bool, broke
 
 // placeOf counts the brokers that may claim before this one: those with a lower node id that seem
 // alive, except the last controller.
-func placeOf(node int32, last view, brokers []Life) int {
+func placeOf(node int32, last view, brokers []BrokerHeartbeat) int {
 	place := 0
 	for _, other := range brokers {
 		wasController := last.hasController && last.controller.node == other.Node

@@ -11,7 +11,7 @@ import (
 // Applied waits until all live brokers have applied that version of the assignment, or a newer one.
 // It does not wait for brokers that are fenced or have no session. Errors: ErrEnded if the term
 // ends first, or that of ctx.
-func (o *Office) Applied(ctx context.Context, version assignment.Version) error {
+func (o *Controller) Applied(ctx context.Context, version assignment.Version) error {
 	for {
 		o.mu.Lock()
 		missing := o.isUnapplied(version)
@@ -33,7 +33,7 @@ func (o *Office) Applied(ctx context.Context, version assignment.Version) error 
 // AllApplied returns nil if every registered broker has applied that version of the assignment, or
 // has no process, as its refusal of connections shows. Unlike Applied and Propagated, it never takes a
 // silent broker for a stopped one. It waits five seconds at most, and only for live brokers.
-func (o *Office) AllApplied(ctx context.Context, version assignment.Version) error {
+func (o *Controller) AllApplied(ctx context.Context, version assignment.Version) error {
 	waiting, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
 	_ = o.Applied(waiting, version) // the brokers that are still late are named below
@@ -51,7 +51,7 @@ func (o *Office) AllApplied(ctx context.Context, version assignment.Version) err
 }
 
 // behind returns copies of the brokers that have not reported that they have applied version.
-func (o *Office) behind(version assignment.Version) (late []broker) {
+func (o *Controller) behind(version assignment.Version) (late []broker) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, b := range o.brokers {
@@ -64,7 +64,7 @@ func (o *Office) behind(version assignment.Version) (late []broker) {
 
 // isUnapplied reports whether a broker that is not fenced (broker.leads) and has a session has last
 // reported an older version. The caller holds o.mu.
-func (o *Office) isUnapplied(version assignment.Version) bool {
+func (o *Controller) isUnapplied(version assignment.Version) bool {
 	for _, b := range o.brokers {
 		if b.leads() && b.inSession() && b.said.Applied.Compare(version) < 0 {
 			return true
@@ -76,7 +76,7 @@ func (o *Office) isUnapplied(version assignment.Version) bool {
 // advance wakes the callers that wait in Applied and Propagated, so that they look at the brokers
 // again. It is called, with o.mu held, when a broker applies another version, changes its state, or
 // leaves its session.
-func (o *Office) advance() {
+func (o *Controller) advance() {
 	close(o.progress)
 	o.progress = make(chan struct{})
 }

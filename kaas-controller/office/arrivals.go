@@ -20,7 +20,7 @@ const arrivalsEvery = time.Second
 // failed since. A lower number comes from a replaced leader that has not noticed yet.
 //
 // After a call that has found any, arrivals returns nil for arrivalsEvery. The caller holds o.mu.
-func (o *Office) arrivals(a *assignment.Assignment, now time.Time) []Led {
+func (o *Controller) arrivals(a *assignment.Assignment, now time.Time) []Led {
 	if now.Before(o.loop.arrivalsAt) {
 		return nil
 	}

@@ -63,7 +63,7 @@ func settleIn(key assignment.Key, home assignment.Home) func(*assignment.Draft) 
 func TestArrivals(t *testing.T) {
 	play(t, 2, 2, func(t *testing.T, w *world) {
 		var heard arrivals
-		w.takeOffice(office.Options{Arrived: heard.hear})
+		w.startTerm(office.Options{Arrived: heard.hear})
 		time.Sleep(5 * time.Second)
 		if reported := heard.take(); len(reported) > 0 {
 			t.Fatalf("nothing has moved, and it told %v", reported)
@@ -124,7 +124,7 @@ func TestHomesStay(t *testing.T) {
 type term struct {
 	t      *testing.T
 	ledger *assignment.Ledger
-	office *office.Office
+	active *office.Controller
 }
 
 var errReplaced = errors.New("another broker has the claim")
@@ -143,8 +143,8 @@ func begin(t *testing.T, dir vfs.Dir, epoch int32, newest *atomic.Int32) *term {
 	}
 	w := &term{t: t, ledger: ledger}
 	var writes sync.WaitGroup
-	w.office = office.New(office.Options{
-		Ledger: ledger, Signs: func() []office.Sign { return nil },
+	w.active = office.New(office.Options{
+		Ledger: ledger, DirectoryHeartbeats: func() []office.DirectoryHeartbeat { return nil },
 		Arrived: func(all []office.Led) {
 			writes.Go(func() {
 				_, _ = ledger.Change(context.Background(), func(d *assignment.Draft) error {
@@ -158,7 +158,7 @@ func begin(t *testing.T, dir vfs.Dir, epoch int32, newest *atomic.Int32) *term {
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	running.Go(func() { _ = w.office.Run(ctx) })
+	running.Go(func() { _ = w.active.Run(ctx) })
 	t.Cleanup(func() {
 		cancel()
 		running.Wait()
@@ -171,7 +171,7 @@ func begin(t *testing.T, dir vfs.Dir, epoch int32, newest *atomic.Int32) *term {
 // report sends one report of a broker's leadership.
 func (w *term) report(led office.Led) {
 	w.t.Helper()
-	m, err := w.office.Join(office.Hello{Node: 1, Incarnation: 1})
+	m, err := w.active.Join(office.Hello{Node: 1, Incarnation: 1})
 	if err != nil {
 		w.t.Fatal(err)
 	}

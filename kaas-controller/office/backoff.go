@@ -75,7 +75,7 @@ func (b *backoff) fenced(lostPartitions bool) {
 
 // observe advances the backoff of an available broker, given its present fault, if any. The wait
 // starts when the fault ends. It ends at once if needed is set, which means that only standbys can
-// replace a faulty broker; see Office.needsStandbys.
+// replace a faulty broker; see Controller.needsStandbys.
 func (b *backoff) observe(fault assignment.Standby, needed bool, now time.Time) {
 	waiting := b.reason != ""
 	switch {
@@ -102,7 +102,7 @@ func (b *backoff) wait() time.Duration {
 
 // countFailure updates the backoff of a broker whose state is about to change to next. It must
 // follow setServingDeadline, which leaves b.mayServeUntil zero only after a clean shutdown.
-func (o *Office) countFailure(b *broker, next assignment.BrokerState, now time.Time) {
+func (o *Controller) countFailure(b *broker, next assignment.BrokerState, now time.Time) {
 	switch {
 	case b.State == assignment.Fenced:
 		// The broker is coming back, so its wait starts now.

@@ -7,7 +7,7 @@ import (
 )
 
 // broker is the controller's state for one node id, and outlives the broker's processes and
-// sessions. Office.mu guards it. In the comments of its fields, "it" is the broker.
+// sessions. Controller.mu guards it. In the comments of its fields, "it" is the broker.
 //
 // A new controller begins with the brokers of the last assignment, which have no session and no
 // report yet. The fields up to cutOff then record what happens:
@@ -20,7 +20,7 @@ import (
 //	the probe finds the port closed     gone is set
 //	no message for sessionTimeout       silent is set, and perhaps cutOff, until it is heard again
 //
-// These are only observations. Office.judge derives State from them and from the directory
+// These are only observations. Controller.judge derives State from them and from the directory
 // heartbeat. It fences a broker that is gone at once, but a silent one only on further evidence.
 type broker struct {
 	assignment.Broker // what the controller has decided, for its entry in the next assignment
@@ -51,7 +51,7 @@ type broker struct {
 	// Propagated asks for its confirmation until then. The time is zero after a clean shutdown.
 	mayServeUntil time.Time
 
-	// These decide whether it is a standby; see Office.updateStandbys.
+	// These decide whether it is a standby; see Controller.updateStandbys.
 	joined     time.Time             // when its process first joined this controller
 	writes     map[string]writeState // by volume
 	losses     map[string]loss       // of its last report, for each volume and for its timers

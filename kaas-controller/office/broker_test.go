@@ -121,7 +121,7 @@ func TestIncarnations(t *testing.T) {
 		if _, err := w.present().Join(old.hello); !errors.Is(err, office.ErrReplaced) {
 			t.Errorf("the older process joins again: %v", err)
 		}
-		w.takeOffice(office.Options{})
+		w.startTerm(office.Options{})
 		if _, err := w.present().Join(old.hello); !errors.Is(err, office.ErrReplaced) {
 			t.Errorf("the older process joins the next controller: %v", err)
 		}

@@ -17,7 +17,7 @@ type change struct {
 	rows    map[uuid.UUID][]row // by topic; the slots are under uuid.Nil
 }
 
-// row has the fields of an assignment.Partition that Office decides.
+// row has the fields of an assignment.Partition that Controller decides.
 type row struct {
 	partition               int
 	assigned, leader, epoch int32
@@ -30,7 +30,7 @@ func (c change) empty() bool { return c.brokers == nil && len(c.rows) == 0 }
 
 // difference returns the decisions that the assignment a lacks. Each table has its partitions
 // twice: now as a has them, and next as the plan has decided. The caller holds o.mu.
-func (o *Office) difference(a *assignment.Assignment, all []table) change {
+func (o *Controller) difference(a *assignment.Assignment, all []table) change {
 	c := change{rows: map[uuid.UUID][]row{}}
 	for _, t := range all {
 		for p, next := range t.next {

@@ -6,7 +6,7 @@ import (
 )
 
 // choice is an administrator's request to give partitions to certain brokers. Assign queues it in
-// Office.choices. The next plan moves it to loop.followed and applies it (takeChoices). Once the
+// Controller.choices. The next plan moves it to loop.followed and applies it (takeChoices). Once the
 // result of that plan is in the ledger, answer wakes the caller.
 type choice struct {
 	leaders   map[Key]int32
@@ -18,7 +18,7 @@ type choice struct {
 // brokers have applied the new assignment; the moves may still be running. It skips a partition
 // that is gone, or that the chosen broker cannot lead. Errors: ErrEnded, or that of ctx, after
 // which the partitions may still move.
-func (o *Office) Assign(ctx context.Context, leaders map[Key]int32) error {
+func (o *Controller) Assign(ctx context.Context, leaders map[Key]int32) error {
 	c := &choice{leaders: leaders, published: make(chan struct{})}
 	o.mu.Lock()
 	o.choices = append(o.choices, c)
@@ -38,7 +38,7 @@ func (o *Office) Assign(ctx context.Context, leaders map[Key]int32) error {
 // takeChoices returns the leaders that administrators have chosen, by partition. If two choices
 // name one partition, the later one counts. The choices stay in loop.followed until answer is
 // called.
-func (o *Office) takeChoices() map[Key]int32 {
+func (o *Controller) takeChoices() map[Key]int32 {
 	o.loop.followed = append(o.loop.followed, o.choices...)
 	o.choices = nil
 	chosen := map[Key]int32{}

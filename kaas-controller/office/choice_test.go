@@ -36,7 +36,7 @@ func TestAssign(t *testing.T) {
 			t.Error("Assign returns before the assignment says it")
 		}
 		w.settle(time.Second)
-		w.takeOffice(office.Options{})
+		w.startTerm(office.Options{})
 		time.Sleep(30 * time.Second)
 		if assigned() != 3 {
 			t.Errorf("%d of 3 partitions have stayed", assigned())
@@ -64,11 +64,11 @@ func TestAssign(t *testing.T) {
 
 func TestAssignWithoutActiveController(t *testing.T) {
 	play(t, 1, 2, func(t *testing.T, w *world) {
-		w.endOffice()
+		w.endTerm()
 		if err := w.present().Assign(t.Context(), nil); !errors.Is(err, office.ErrEnded) {
 			t.Errorf("after the end: %v", err)
 		}
-		w.takeOffice(office.Options{})
+		w.startTerm(office.Options{})
 		ended, cancel := context.WithCancel(t.Context())
 		cancel()
 		if err := w.present().Assign(ended, map[assignment.Key]int32{{Partition: 0}: 99}); err != nil && !errors.Is(err, context.Canceled) {

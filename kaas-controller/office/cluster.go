@@ -16,7 +16,7 @@ import (
 // The first table has the slots, which are the coordinator's partitions. They are balanced apart
 // from the topics and without racks: each move of a slot interrupts its groups and transactions,
 // and clients do not choose coordinators by rack.
-func (o *Office) cluster(all []table, now time.Time) balancer.Cluster {
+func (o *Controller) cluster(all []table, now time.Time) balancer.Cluster {
 	c := o.describeBrokers()
 	c.Separate = 1 // the number of tables that are balanced apart
 	chosen := o.takeChoices()
@@ -82,7 +82,7 @@ func (o *Office) cluster(all []table, now time.Time) balancer.Cluster {
 //
 // A broker in none of these lists loses all its partitions at once. Suspects are those with recent
 // write errors, which are left out of balancing.
-func (o *Office) describeBrokers() balancer.Cluster {
+func (o *Controller) describeBrokers() balancer.Cluster {
 	c := balancer.Cluster{Brokers: o.eligible(assignment.DefaultVolume), Racks: map[int32]string{}}
 	for id, b := range o.brokers {
 		c.Racks[id] = b.Rack
@@ -114,7 +114,7 @@ func (o *Office) describeBrokers() balancer.Cluster {
 //
 //   - The broker may get partitions, or is a standby for a minor reason only; see rank.keepsPins.
 //   - The broker can write to the volume, or no broker is eligible for that volume.
-func (o *Office) keepsPinned(id int32, volume string, eligible []int32, c balancer.Cluster) bool {
+func (o *Controller) keepsPinned(id int32, volume string, eligible []int32, c balancer.Cluster) bool {
 	if slices.Contains(c.Away, id) {
 		return true
 	}
@@ -133,7 +133,7 @@ func (o *Office) keepsPinned(id int32, volume string, eligible []int32, c balanc
 //
 // It must follow sampleLoads for the same assignment, because it indexes the tables by the
 // partitions that were sampled.
-func (o *Office) addLoads(c *balancer.Cluster, all []table, now time.Time) {
+func (o *Controller) addLoads(c *balancer.Cluster, all []table, now time.Time) {
 	c.Loads = map[int32]float64{}
 	shedding := map[int32]bool{}
 	for id, b := range o.brokers {

@@ -17,7 +17,7 @@ import (
 // claim on the cluster directory (Options.Check) has passed.
 //
 // Errors: ErrNotJoined, ErrReplaced, ErrEnded, or that of ctx.
-func (o *Office) Confirm(ctx context.Context, node int32, incarnation int64) (assignment.Version, error) {
+func (o *Controller) Confirm(ctx context.Context, node int32, incarnation int64) (assignment.Version, error) {
 	if err := o.expect(node, incarnation); err != nil {
 		return assignment.Version{}, err
 	}
@@ -33,7 +33,7 @@ func (o *Office) Confirm(ctx context.Context, node int32, incarnation int64) (as
 }
 
 // expect returns an error unless that incarnation of the broker has a session.
-func (o *Office) expect(node int32, incarnation int64) error {
+func (o *Controller) expect(node int32, incarnation int64) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	b := o.brokers[node]
@@ -52,7 +52,7 @@ func (o *Office) expect(node int32, incarnation int64) error {
 //
 // A caller joins only a round that has not begun. A check that is already running may have read the
 // claim before the call, and so proves nothing about the time after it. One goroutine runs the
-// rounds in turn (Office.check), so a caller waits for two checks at most.
+// rounds in turn (Controller.check), so a caller waits for two checks at most.
 type checks struct {
 	asked chan struct{} // has one element when next is set
 
@@ -67,7 +67,7 @@ type round struct {
 	err     error
 }
 
-// join returns the round that begins next, and asks Office.check for one if there is none.
+// join returns the round that begins next, and asks Controller.check for one if there is none.
 func (c *checks) join() *round {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -88,7 +88,7 @@ func (c *checks) begin() *round {
 }
 
 // check serves Confirm until ctx ends, or until a check fails, which ends the term.
-func (o *Office) check(ctx context.Context) error {
+func (o *Controller) check(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
@@ -110,7 +110,7 @@ func (o *Office) check(ctx context.Context) error {
 	}
 }
 
-func (o *Office) checkClaim() error {
+func (o *Controller) checkClaim() error {
 	if o.options.Check == nil {
 		return nil
 	}

@@ -21,7 +21,7 @@ func TestConfirm(t *testing.T) {
 		var began, completed atomic.Int64
 		var lost atomic.Bool
 		gone := errors.New("the claim is gone")
-		w.takeOffice(office.Options{Check: func() error {
+		w.startTerm(office.Options{Check: func() error {
 			began.Add(1)
 			time.Sleep(time.Second)
 			completed.Add(1)
@@ -76,7 +76,7 @@ func TestConfirm(t *testing.T) {
 		}
 		synctest.Wait()
 		if err := w.outcome(); !errors.Is(err, gone) {
-			t.Errorf("the office ended with %v", err)
+			t.Errorf("the controller ended with %v", err)
 		}
 		if _, err := o.Join(office.Hello{Node: 5}); !errors.Is(err, office.ErrEnded) {
 			t.Errorf("got %v", err)

@@ -14,13 +14,13 @@ import (
 func TestReplacedController(t *testing.T) {
 	play(t, 4, 3, func(t *testing.T, w *world) {
 		before := w.ledger.Current()
-		w.takeOffice(office.Options{Node: 1})
+		w.startTerm(office.Options{Node: 1})
 		time.Sleep(30 * time.Second)
 		if !sameRows(before, w.ledger.Current()) {
 			t.Error("partitions have moved, though everybody lives")
 		}
 		w.broker(1).kill()
-		w.takeOffice(office.Options{Node: 0, Dead: []int32{1}})
+		w.startTerm(office.Options{Node: 0, Dead: []int32{1}})
 		if took := w.settle(time.Second); took > 200*time.Millisecond {
 			t.Errorf("the dead controller's partitions had leaders after %v", took)
 		}
@@ -33,7 +33,7 @@ func TestNewControllerHearsAll(t *testing.T) {
 	play(t, 4, 3, func(t *testing.T, w *world) {
 		w.broker(1).kill()
 		w.broker(2).set(cut, true)
-		w.takeOffice(office.Options{Dead: []int32{1}})
+		w.startTerm(office.Options{Dead: []int32{1}})
 		time.Sleep(time.Second)
 		w.broker(2).set(cut, false)
 		w.settle(200 * time.Millisecond)
@@ -46,7 +46,7 @@ func TestNewControllerWaits(t *testing.T) {
 	play(t, 4, 3, func(t *testing.T, w *world) {
 		before := w.ledger.Current()
 		w.broker(2).set(cut, true)
-		w.takeOffice(office.Options{})
+		w.startTerm(office.Options{})
 		time.Sleep(2 * time.Second)
 		w.broker(2).set(cut, false)
 		time.Sleep(10 * time.Second)
@@ -54,7 +54,7 @@ func TestNewControllerWaits(t *testing.T) {
 			t.Error("partitions have moved, though everybody lives")
 		}
 		w.broker(2).set(frozen, true)
-		w.takeOffice(office.Options{})
+		w.startTerm(office.Options{})
 		time.Sleep(2 * time.Second)
 		if !sameRows(before, w.ledger.Current()) {
 			t.Error("partitions have moved within 2 s")
@@ -70,10 +70,10 @@ func TestNewControllerFencesAStoppedBroker(t *testing.T) {
 		w.broker(0).set(draining, true)
 		w.broker(2).set(draining, true)
 		time.Sleep(time.Second)
-		w.endOffice()
+		w.endTerm()
 		w.broker(0).finish()
 		w.broker(2).set(cut, true)
-		w.takeOffice(office.Options{Node: 1})
+		w.startTerm(office.Options{Node: 1})
 		time.Sleep(time.Second)
 		if got := w.state(0); got != assignment.Fenced {
 			t.Errorf("the stopped broker is %s", got)
@@ -129,7 +129,7 @@ func TestControllerCutOff(t *testing.T) {
 				if c.want == nil {
 					return
 				}
-				w.takeOffice(office.Options{Settled: time.Now().Add(time.Minute)})
+				w.startTerm(office.Options{GraceEnd: time.Now().Add(time.Minute)})
 				time.Sleep(59 * time.Second)
 				if err := w.outcome(); err != nil {
 					t.Errorf("the active controller resigned before it was settled: %v", err)
@@ -164,7 +164,7 @@ func TestControllerStoodStill(t *testing.T) {
 		}
 		time.Sleep(10 * time.Second)
 		if err := w.outcome(); err != nil || !sameRows(before, w.ledger.Current()) {
-			t.Errorf("the office ended with %v, or partitions have moved", err)
+			t.Errorf("the controller ended with %v, or partitions have moved", err)
 		}
 	})
 }

@@ -35,7 +35,7 @@ const (
 
 // probePorts dials the brokers whose connection was reset, in the background. It retries, because
 // the kernel closes the sockets of a killed process in any order, and may close the listener last.
-func (o *Office) probePorts(ctx context.Context) {
+func (o *Controller) probePorts(ctx context.Context) {
 	for _, b := range o.brokers {
 		if !b.mustProbe {
 			continue
@@ -65,7 +65,7 @@ func (o *Office) probePorts(ctx context.Context) {
 // restartTimeouts gives every broker a new session timeout. It is called after the controller's own
 // process has stalled, when missing reports prove nothing. A fenced broker is left out, or its old
 // report would make it alive again.
-func (o *Office) restartTimeouts(now time.Time) {
+func (o *Controller) restartTimeouts(now time.Time) {
 	for _, b := range o.brokers {
 		if b.leads() {
 			b.heard = now
@@ -74,7 +74,7 @@ func (o *Office) restartTimeouts(now time.Time) {
 }
 
 // updateBrokerStates decides which brokers are alive.
-func (o *Office) updateBrokerStates(now time.Time) {
+func (o *Controller) updateBrokerStates(now time.Time) {
 	for _, b := range o.brokers {
 		silent := now.Sub(b.heard) >= sessionTimeout
 		if silent != b.silent {
@@ -97,7 +97,7 @@ func (o *Office) updateBrokerStates(now time.Time) {
 
 // changeState gives a broker a new state. It sets b.State late, because the steps before that need
 // the old one.
-func (o *Office) changeState(b *broker, state assignment.BrokerState, why string, now time.Time) {
+func (o *Controller) changeState(b *broker, state assignment.BrokerState, why string, now time.Time) {
 	o.options.Logger.Info().Int32("broker", b.ID).Int64("incarnation", b.Incarnation).
 		Str("from", string(b.State)).Str("to", string(state)).Str("reason", why).Msg("a broker's state changes")
 	b.recordChange(state, why, o.loop.dirHeartbeats.of[b.ID], now)
@@ -116,7 +116,7 @@ func (o *Office) changeState(b *broker, state assignment.BrokerState, why string
 }
 
 // judge returns the state of a broker, and the reason for it. The first rule that matches decides.
-func (o *Office) judge(b *broker) (assignment.BrokerState, string) {
+func (o *Controller) judge(b *broker) (assignment.BrokerState, string) {
 	switch {
 	case b.gone != "":
 		return assignment.Fenced, b.gone
@@ -148,7 +148,7 @@ func (o *Office) judge(b *broker) (assignment.BrokerState, string) {
 
 // noteFence sets b.fencedIn to the first version of the assignment that shows the broker fenced or
 // lacks it, and clears it while the broker is not fenced.
-func (o *Office) noteFence(b *broker) {
+func (o *Controller) noteFence(b *broker) {
 	if b.leads() {
 		b.fencedIn = assignment.Version{}
 		return
@@ -170,7 +170,7 @@ func (b *broker) knowsOfFence() bool {
 
 // finishedShutdown reports whether a draining broker has closed its session. One that never joined
 // this controller, such as the previous controller, must have removed its directory heartbeat.
-func (o *Office) finishedShutdown(b *broker) bool {
+func (o *Controller) finishedShutdown(b *broker) bool {
 	if b.session == nil && !b.reported {
 		return b.State == assignment.Draining && o.loop.dirHeartbeats.liveness(b.ID) == gone
 	}
@@ -180,7 +180,7 @@ func (o *Office) finishedShutdown(b *broker) bool {
 // judgeSilent decides about a broker that has stopped reporting on its session. Its directory
 // heartbeat shows whether it is alive: a controller whose network fails would otherwise take every
 // partition. It sets b.cutOff if the broker is alive and keeps its partitions.
-func (o *Office) judgeSilent(b *broker) (assignment.BrokerState, string) {
+func (o *Controller) judgeSilent(b *broker) (assignment.BrokerState, string) {
 	dirHeartbeat := o.loop.dirHeartbeats.of[b.ID]
 	liveness := o.loop.dirHeartbeats.liveness(b.ID)
 	switch {
@@ -203,7 +203,7 @@ func (o *Office) judgeSilent(b *broker) (assignment.BrokerState, string) {
 }
 
 // reached reports whether clients reach the controller's broker.
-func (o *Office) reached() bool {
+func (o *Controller) reached() bool {
 	b := o.brokers[o.options.Node]
 	return b != nil && b.said.Reached
 }
@@ -211,15 +211,15 @@ func (o *Office) reached() bool {
 // reachDiffers reports whether clients reach only one of a broker and the controller. The broker's
 // value comes from its directory heartbeat, and the controller's from a report. So a difference
 // counts only when it has outlasted the delay of a heartbeat.
-func (o *Office) reachDiffers(b *broker) bool { return o.loop.looked.Sub(b.alikeAt) >= beatTime }
+func (o *Controller) reachDiffers(b *broker) bool { return o.loop.looked.Sub(b.alikeAt) >= beatTime }
 
 // shouldResign reports whether another broker would be a better controller. That is so if most
 // other brokers are cut off from this one, or if clients reach one that is cut off and not this
 // one. A single other broker is no majority: if two cannot reach each other, neither is better.
-// Before Options.Settled it never resigns, so that a lasting fault does not cause constant
+// Before Options.GraceEnd it never resigns, so that a lasting fault does not cause constant
 // failovers.
-func (o *Office) shouldResign(now time.Time) bool {
-	if now.Before(o.options.Settled) {
+func (o *Controller) shouldResign(now time.Time) bool {
+	if now.Before(o.options.GraceEnd) {
 		return false
 	}
 	others, cutOff := 0, 0

@@ -54,7 +54,7 @@ func (b *broker) entry() assignment.Broker {
 // better broker is alive. Otherwise the broker whose wait ends first would be the only one that is
 // no standby, and would get every partition. The waiver also covers the brokers that join within
 // the next coldStartTime.
-func (o *Office) waiveDNSWaits(now time.Time) {
+func (o *Controller) waiveDNSWaits(now time.Time) {
 	var waiting []*broker
 	needed := true // no live broker is a better leader
 	for _, b := range o.brokers {

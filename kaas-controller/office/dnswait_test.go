@@ -72,7 +72,7 @@ func TestUnfencedReplacementSettlesIfTheControllerStopsBeforeItsReport(t *testin
 	playFleet(t, "aaa", func(t *testing.T, f *fleet) {
 		replacement := f.start(2, "a")
 		replacement.Standby, replacement.incarnation = assignment.Settling, 7
-		if _, err := f.office.Join(office.Hello{Node: 2, Incarnation: 7, Rack: "a"}); err != nil {
+		if _, err := f.active.Join(office.Hello{Node: 2, Incarnation: 7, Rack: "a"}); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(100 * time.Millisecond)

@@ -22,7 +22,7 @@
 //     ledger stores it, and a plan is one pass that decides those leaders.
 //   - A table is the partitions of one topic, or the slots, during a plan.
 //   - A session carries one broker's reports to the controller, and the assignments back.
-//   - A directory heartbeat, or sign, is a broker's heartbeat in the cluster directory.
+//   - A directory heartbeat is a broker's heartbeat in the cluster directory.
 //   - A term is the time of one controller, under one epoch.
 //   - A loss is the time that a broker has recently spent on waits and errors, and its evidence is
 //     its reported losses. A link is its connection to another broker.

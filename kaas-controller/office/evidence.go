@@ -124,7 +124,7 @@ func (b *broker) recordLosses(r *Report, now time.Time) {
 
 // evidenceOf returns the input of findSuspects. It leaves out the brokers that compareWrites has
 // blocked: one that cannot write now must not count as better than another, whatever its past.
-func (o *Office) evidenceOf(ids []int32, now time.Time) (all []brokerEvidence) {
+func (o *Controller) evidenceOf(ids []int32, now time.Time) (all []brokerEvidence) {
 	for _, id := range ids {
 		b := o.brokers[id]
 		if b.blocked() {

@@ -24,7 +24,7 @@ const mib = 1 << 20
 type fleet struct {
 	t       *testing.T
 	ledger  *ledger
-	office  *office.Office
+	active  *office.Controller
 	stop    func()
 	minLoad int64
 	nodes   map[int32]*node
@@ -79,11 +79,11 @@ func (f *fleet) failOver() {
 	ctx, cancel := context.WithCancel(f.t.Context())
 	next := office.New(office.Options{
 		Node: -1, Ledger: f.ledger, MinLoad: f.minLoad, ReportOnly: f.reportOnly.Load,
-		Signs: func() []office.Sign { return nil }, Refuses: func(context.Context, string) bool { return true },
+		DirectoryHeartbeats: func() []office.DirectoryHeartbeat { return nil }, Refuses: func(context.Context, string) bool { return true },
 	})
 	var running sync.WaitGroup
 	running.Go(func() { _ = next.Run(ctx) })
-	f.office, f.stop = next, func() { cancel(); running.Wait() }
+	f.active, f.stop = next, func() { cancel(); running.Wait() }
 	for _, n := range f.nodes {
 		n.session = nil
 	}
@@ -132,7 +132,7 @@ func (f *fleet) create(topics, partitions int, volume string) (first office.Key)
 
 func (f *fleet) pin(key office.Key, id int32) {
 	var assigning sync.WaitGroup
-	assigning.Go(func() { _ = f.office.Assign(f.t.Context(), map[office.Key]int32{key: id}) })
+	assigning.Go(func() { _ = f.active.Assign(f.t.Context(), map[office.Key]int32{key: id}) })
 	f.run(10 * time.Second)
 	assigning.Wait()
 }
@@ -186,7 +186,7 @@ func (f *fleet) takeOver() {
 func (f *fleet) report(id int32, n *node) {
 	if n.session == nil {
 		var err error
-		if n.session, err = f.office.Join(office.Hello{Node: id, Rack: n.rack, Incarnation: n.incarnation}); err != nil {
+		if n.session, err = f.active.Join(office.Hello{Node: id, Rack: n.rack, Incarnation: n.incarnation}); err != nil {
 			f.t.Fatal(err)
 		}
 	}
@@ -256,7 +256,7 @@ func (f *fleet) expectNoMoves(d time.Duration) {
 
 func (f *fleet) expectReason(key office.Key, want string) {
 	f.t.Helper()
-	if moves := f.office.Moves(key); moves[len(moves)-1].Reason != want {
+	if moves := f.active.Moves(key); moves[len(moves)-1].Reason != want {
 		f.t.Errorf("moves %+v, want the reason %q", moves, want)
 	}
 }

@@ -39,7 +39,7 @@ type StateChange struct {
 	Incarnation int64
 	// LastHeartbeat is when the broker's last report had arrived; zero if none had.
 	LastHeartbeat time.Time
-	// LastDirectoryHeartbeat is its Sign.Changed; zero if it had no Sign.
+	// LastDirectoryHeartbeat is the Changed of its DirectoryHeartbeat; zero if it had none.
 	LastDirectoryHeartbeat time.Time
 }
 
@@ -64,7 +64,7 @@ type BrokerHistory struct {
 }
 
 // Brokers returns the status of all brokers, including fenced ones, in order of their ids.
-func (o *Office) Brokers() []BrokerStatus {
+func (o *Controller) Brokers() []BrokerStatus {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	all := make([]BrokerStatus, 0, len(o.brokers))
@@ -75,7 +75,7 @@ func (o *Office) Brokers() []BrokerStatus {
 }
 
 // History returns a broker's recent heartbeats and state changes, and false for an unknown broker.
-func (o *Office) History(node int32) (BrokerHistory, bool) {
+func (o *Controller) History(node int32) (BrokerHistory, bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	b := o.brokers[node]
@@ -131,7 +131,7 @@ func (b *broker) recordHeartbeat(r Report, now time.Time) {
 
 // recordChange adds a change of state to the history. It must be called while b.State is still the
 // old state.
-func (b *broker) recordChange(to assignment.BrokerState, reason string, dirHeartbeat Sign, now time.Time) {
+func (b *broker) recordChange(to assignment.BrokerState, reason string, dirHeartbeat DirectoryHeartbeat, now time.Time) {
 	b.changes = appendBounded(b.changes, changesKept, StateChange{
 		Time: now, From: b.State, To: to, Reason: reason, Incarnation: b.Incarnation,
 		LastHeartbeat: b.lastHeartbeat().Time, LastDirectoryHeartbeat: dirHeartbeat.Changed,

@@ -20,7 +20,7 @@ type Move struct {
 // Moves returns up to movesKept moves of a partition or slot, the latest last. The history is kept
 // in memory, so of the moves under earlier controllers it has only the last one, which the
 // assignment stores.
-func (o *Office) Moves(key Key) []Move {
+func (o *Controller) Moves(key Key) []Move {
 	current := o.options.Ledger.Current()
 	var rows []assignment.Partition
 	if key.IsSlot() {
@@ -48,7 +48,7 @@ func earlier(row assignment.Partition) []Move {
 
 // remember adds a move to a partition's history. before is the partition's row in the assignment
 // prior to the move. The caller holds o.mu.
-func (o *Office) remember(key Key, before assignment.Partition, m Move) {
+func (o *Controller) remember(key Key, before assignment.Partition, m Move) {
 	moves := o.history[key]
 	if len(moves) == 0 {
 		moves = earlier(before)
@@ -58,7 +58,7 @@ func (o *Office) remember(key Key, before assignment.Partition, m Move) {
 
 // forgetMoves drops the history of partitions that are gone. It does so only once the history has
 // more entries than there are partitions, which bounds the memory without a scan in every plan.
-func (o *Office) forgetMoves(all []table) {
+func (o *Controller) forgetMoves(all []table) {
 	if len(o.history) <= o.loop.partitions {
 		return
 	}

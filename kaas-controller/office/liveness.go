@@ -19,13 +19,13 @@ const (
 
 // dirHeartbeats are all directory heartbeats at one moment.
 type dirHeartbeats struct {
-	of    map[int32]Sign
+	of    map[int32]DirectoryHeartbeat
 	now   time.Time
 	fresh bool // some heartbeat has changed within beatTime, so the listing is recent
 }
 
-func indexDirHeartbeats(all []Sign, now time.Time) dirHeartbeats {
-	s := dirHeartbeats{of: make(map[int32]Sign, len(all)), now: now}
+func indexDirHeartbeats(all []DirectoryHeartbeat, now time.Time) dirHeartbeats {
+	s := dirHeartbeats{of: make(map[int32]DirectoryHeartbeat, len(all)), now: now}
 	for _, dirHeartbeat := range all {
 		s.of[dirHeartbeat.Node] = dirHeartbeat
 		s.fresh = s.fresh || now.Sub(dirHeartbeat.Changed) < beatTime

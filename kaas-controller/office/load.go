@@ -91,7 +91,7 @@ func (b *broker) loadBeforeFailure(k Key) int64 {
 // sampleLoads updates the averages once per LoadInterval, and reports whether a broker should shed.
 // That needs a broker that has been overloaded for overloadedAfter, a load from every available
 // broker, and no change among the brokers for shedDelay.
-func (o *Office) sampleLoads(a *assignment.Assignment, now time.Time) bool {
+func (o *Controller) sampleLoads(a *assignment.Assignment, now time.Time) bool {
 	if o.options.MinLoad <= 0 || now.Sub(o.loop.sampled) < LoadInterval {
 		return false
 	}
@@ -120,7 +120,7 @@ func (o *Office) sampleLoads(a *assignment.Assignment, now time.Time) bool {
 // collectLoads returns the reported weights of the partitions in each Load.Heaviest. It resets each
 // broker's total to the average of its remaining, unlisted load, to which sampleLoads then adds the
 // partitions. complete is false if an available broker reports no load.
-func (o *Office) collectLoads() (reported map[Key]int64, complete bool) {
+func (o *Controller) collectLoads() (reported map[Key]int64, complete bool) {
 	reported = map[Key]int64{}
 	complete = true
 	for _, b := range o.brokers {
@@ -145,7 +145,7 @@ func (o *Office) collectLoads() (reported map[Key]int64, complete bool) {
 // findOverloaded updates each broker's overSince, and reports whether one of them must shed. It
 // compares only the brokers that should lead and have had no recent write errors. A broker whose
 // load is at most Options.MinLoad is never overloaded.
-func (o *Office) findOverloaded(now time.Time) (found bool) {
+func (o *Controller) findOverloaded(now time.Time) (found bool) {
 	eligible := slices.DeleteFunc(o.eligible(assignment.DefaultVolume), func(id int32) bool { return o.brokers[id].erratic })
 	mean := 0.0
 	for _, id := range eligible {

@@ -49,7 +49,7 @@ type loopState struct {
 	rebalanceAt   time.Time              // when rebalancing may continue
 	replanAt      time.Time              // when to plan again without a change; zero: never
 	// arrivalsAt is when to look again for partitions that have arrived on another volume; see
-	// Office.arrivals. If it is zero, Run looks only when something changes.
+	// Controller.arrivals. If it is zero, Run looks only when something changes.
 	arrivalsAt time.Time
 	// followed are the administrators' choices of leaders that a plan has taken up, and that are
 	// not in the assignment yet.
@@ -122,7 +122,7 @@ func (d *loopState) schedule(now time.Time) {
 // mayAssign reports whether partitions may move. A new controller first waits for the reports of
 // the brokers that were alive, and accepts what they lead. Otherwise it would move partitions away
 // from brokers that are about to join. Once true, the result stays true.
-func (o *Office) mayAssign(now time.Time) bool {
+func (o *Controller) mayAssign(now time.Time) bool {
 	if !o.loop.started {
 		o.loop.started = now.Sub(o.began) >= sessionTimeout || !o.awaitsReport()
 	}
@@ -130,7 +130,7 @@ func (o *Office) mayAssign(now time.Time) bool {
 }
 
 // awaitsReport reports whether some broker seems alive, but has not reported to this controller.
-func (o *Office) awaitsReport() bool {
+func (o *Controller) awaitsReport() bool {
 	for _, b := range o.brokers {
 		if b.reported || b.gone != "" {
 			continue

@@ -12,7 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// Options configure an Office. Each field is required unless its comment says otherwise.
+// Options configure a Controller. Each field is required unless its comment says otherwise.
 type Options struct {
 	Node   int32  // the broker that is controller
 	Ledger Ledger // stores the assignment
@@ -20,9 +20,9 @@ type Options struct {
 	// active one. Any error ends the term, even an inconclusive one. It must return within a few
 	// seconds. nil: no other process can be controller.
 	Check func() error
-	// Signs returns the directory heartbeats of all brokers as they were read lately; none if
-	// nothing was read yet. It must not block. nil: none.
-	Signs func() []Sign
+	// DirectoryHeartbeats returns the directory heartbeats of all brokers as they were read lately;
+	// none if nothing was read yet. It must not block. nil: none.
+	DirectoryHeartbeats func() []DirectoryHeartbeat
 	// Refuses reports whether an address refuses a connection, which means that no process listens
 	// there. nil: the function Refuses of this package.
 	Refuses func(ctx context.Context, address string) bool
@@ -37,10 +37,10 @@ type Options struct {
 	// its heartbeat had stopped or its port refused connections, and not if it removed its
 	// heartbeat itself. May be empty.
 	Dead []int32
-	// Settled is the earliest time at which Run may return ErrCutOff, which asks the controller to
+	// GraceEnd is the earliest time at which Run may return ErrCutOff, which asks the controller to
 	// resign because it is cut off from other brokers. Without this delay, brokers that cannot
 	// reach each other would cause constant failovers. Zero: from the start.
-	Settled time.Time
+	GraceEnd time.Time
 	// MinLoad is the load above which a broker may shed partitions; see Load. With 0 or less,
 	// partitions never move for load.
 	MinLoad int64
@@ -61,9 +61,9 @@ type Ledger interface {
 	Watch(ch chan<- struct{}) (stop func())
 }
 
-// Sign is a broker's heartbeat in the cluster directory. A live broker renews it every second, and
-// removes it in a clean shutdown.
-type Sign struct {
+// DirectoryHeartbeat is a broker's heartbeat in the cluster directory. A live broker renews it
+// every second, and removes it in a clean shutdown.
+type DirectoryHeartbeat struct {
 	Node        int32
 	Incarnation int64     // of the process that made it
 	Reached     bool      // clients have reached that process lately

@@ -59,7 +59,7 @@ func tables(a *assignment.Assignment) []table {
 }
 
 // plan decides the actual and the assigned leader of each partition.
-func (o *Office) plan(a *assignment.Assignment, now time.Time) change {
+func (o *Controller) plan(a *assignment.Assignment, now time.Time) change {
 	all := tables(a)
 	o.loop.partitions = 0
 	for _, t := range all {
@@ -77,7 +77,7 @@ func (o *Office) plan(a *assignment.Assignment, now time.Time) change {
 // findLeaders records the actual leaders. If two brokers report one partition, the higher epoch
 // wins. An epoch below the last known one is ignored: it comes from a replaced leader that has not
 // noticed yet.
-func (o *Office) findLeaders(all []table) {
+func (o *Controller) findLeaders(all []table) {
 	type leader struct{ node, epoch int32 }
 	leaders := make(map[Key]leader, o.loop.partitions)
 	for _, id := range slices.Sorted(maps.Keys(o.brokers)) {
@@ -115,7 +115,7 @@ func (o *Office) findLeaders(all []table) {
 //
 // The assignment shares its Moved values with the tables, so they are copied before a change. The
 // broker of From is nil if the partition was unassigned, and the methods that get it accept that.
-func (o *Office) assign(all []table, now time.Time) {
+func (o *Controller) assign(all []table, now time.Time) {
 	c := o.cluster(all, now)
 	for _, m := range balancer.Plan(c) {
 		t := all[m.Topic]
@@ -164,7 +164,7 @@ func (o *Office) assign(all []table, now time.Time) {
 // postponeRebalancing sets the earliest time for the next step of rebalancing, after a move. A step
 // of rebalancing delays the next one. A drain within a rack delays it for restartTime, in which the
 // drained broker may return.
-func (o *Office) postponeRebalancing(m balancer.Move, c *balancer.Cluster, now time.Time) {
+func (o *Controller) postponeRebalancing(m balancer.Move, c *balancer.Cluster, now time.Time) {
 	switch m.Reason {
 	case balancer.Evened:
 		o.loop.rebalanceAt = now.Add(rebalanceInterval)
@@ -203,7 +203,7 @@ func formerOwner(row assignment.Partition, now time.Time) *int32 {
 //
 // It is also nil if that broker is eligible, which means that it could lead the partition now. The
 // move is then deliberate, as one for load is, and the balancer would undo it in favor of Former.
-func (o *Office) formerAfter(m balancer.Move, c *balancer.Cluster) *int32 {
+func (o *Controller) formerAfter(m balancer.Move, c *balancer.Cluster) *int32 {
 	before := c.Partitions[m.Topic][m.Partition]
 	former := cmp.Or(before.Former, &m.From)
 	if o.brokers[*former] == nil || *former == m.To || slices.Contains(before.Eligible, *former) {
@@ -214,7 +214,7 @@ func (o *Office) formerAfter(m balancer.Move, c *balancer.Cluster) *int32 {
 
 // recordMove notes a move as unfinished, and adds it to the partition's history. Unless the
 // partition was unassigned, it also gives the row a new Moved, which the caller may change.
-func (o *Office) recordMove(t table, p int, reason string, now time.Time) {
+func (o *Controller) recordMove(t table, p int, reason string, now time.Time) {
 	from := t.now[p].Assigned
 	o.loop.moving[t.key(p)] = now
 	o.remember(t.key(p), t.now[p], Move{Time: now, From: from, To: t.next[p].Assigned, Reason: reason})
@@ -224,7 +224,7 @@ func (o *Office) recordMove(t table, p int, reason string, now time.Time) {
 }
 
 // reason says why a partition on a volume left a broker.
-func (o *Office) reason(m balancer.Move, volume string) string {
+func (o *Controller) reason(m balancer.Move, volume string) string {
 	b := o.brokers[m.From]
 	switch {
 	case m.Reason == balancer.Pinned:

@@ -14,7 +14,7 @@ func TestMovesSayWhy(t *testing.T) {
 	play(t, 1, 2, func(t *testing.T, w *world) {
 		from := rows(w.ledger.Current())[office.Slot(0)].Assigned
 		if from == 0 {
-			w.takeOffice(office.Options{Node: 1})
+			w.startTerm(office.Options{Node: 1})
 			time.Sleep(time.Second)
 		}
 		w.broker(from).kill()
@@ -27,7 +27,7 @@ func TestMovesSayWhy(t *testing.T) {
 		if last.From != from || last.To != 1-from || !strings.Contains(last.Reason, "refuses") {
 			t.Errorf("got %+v", last)
 		}
-		w.takeOffice(office.Options{Node: 1 - from})
+		w.startTerm(office.Options{Node: 1 - from})
 		time.Sleep(time.Second)
 		if after := w.present().Moves(office.Slot(0)); len(after) != 1 || after[0] != last {
 			t.Errorf("the next controller tells %+v", after)

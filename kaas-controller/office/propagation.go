@@ -28,7 +28,7 @@ const (
 // assignment. It is for changes that revoke access. Unlike Applied, it therefore also waits for
 // brokers without a session, and for those that were fenced within the last minute and may still
 // run. It waits five seconds at most. Any error wraps ErrUnconfirmed and names the brokers.
-func (o *Office) Propagated(ctx context.Context, version assignment.Version) error {
+func (o *Controller) Propagated(ctx context.Context, version assignment.Version) error {
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
 	stopped := map[string]bool{} // by peer address, for those that were probed
@@ -69,7 +69,7 @@ func (o *Office) Propagated(ctx context.Context, version assignment.Version) err
 
 // unconfirmed returns copies of the brokers that may still serve clients, and have not reported
 // that they have applied version. They are in order of their ids.
-func (o *Office) unconfirmed(version assignment.Version) []broker {
+func (o *Controller) unconfirmed(version assignment.Version) []broker {
 	var late []broker
 	for _, id := range slices.Sorted(maps.Keys(o.brokers)) {
 		b := o.brokers[id]
@@ -83,7 +83,7 @@ func (o *Office) unconfirmed(version assignment.Version) []broker {
 
 // setServingDeadline records, before a broker's state changes, how long it may still serve clients
 // once it is fenced.
-func (o *Office) setServingDeadline(b *broker, now time.Time) {
+func (o *Controller) setServingDeadline(b *broker, now time.Time) {
 	b.mayServeUntil = now.Add(mayServeFor)
 	// A broker that has shut down serves no clients. It has shut down if it closed its session
 	// while draining, or if its session has timed out (silent) and it has removed its heartbeat.
@@ -95,7 +95,7 @@ func (o *Office) setServingDeadline(b *broker, now time.Time) {
 }
 
 // hasStopped reports whether the port at address refuses connections, as it does without a process.
-func (o *Office) hasStopped(ctx context.Context, address string) bool {
+func (o *Controller) hasStopped(ctx context.Context, address string) bool {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	return o.options.Refuses(ctx, address)

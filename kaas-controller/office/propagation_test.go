@@ -23,10 +23,10 @@ func TestRevocationAfterControllerShutdown(t *testing.T) {
 			play(t, 4, 3, func(t *testing.T, w *world) {
 				w.broker(0).set(draining, true)
 				time.Sleep(time.Second)
-				w.endOffice()
+				w.endTerm()
 				w.broker(0).set(cut, true)
 				w.broker(0).set(finished, c.finished)
-				w.takeOffice(office.Options{Node: 1})
+				w.startTerm(office.Options{Node: 1})
 				time.Sleep(time.Second)
 				err := w.present().Propagated(t.Context(), w.ledger.Current().Version)
 				if !errors.Is(err, c.want) {

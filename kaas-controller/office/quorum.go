@@ -25,7 +25,7 @@ type Follower struct {
 }
 
 // Quorum returns the version of the assignment that each live broker has applied.
-func (o *Office) Quorum() Quorum {
+func (o *Controller) Quorum() Quorum {
 	q := Quorum{Leader: o.options.Node, Decided: o.options.Ledger.Current().Version}
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -91,14 +91,14 @@ func (s *schedule) replaceController(o office.Options) {
 		}
 	}
 	s.controller, o.Node = next.hello.Node, next.hello.Node
-	s.takeOffice(o)
+	s.startTerm(o)
 }
 
 // watch lets time pass. Meanwhile no epoch may fall, nor be above the true one.
 func (s *schedule) watch(d time.Duration) {
 	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		if s.outcome() != nil {
-			s.replaceController(office.Options{Settled: time.Now().Add(10 * time.Second)})
+			s.replaceController(office.Options{GraceEnd: time.Now().Add(10 * time.Second)})
 		}
 		all := rows(s.ledger.Current())
 		s.mu.Lock()
@@ -130,6 +130,6 @@ func (s *schedule) mend() {
 		}
 	}
 	if s.outcome() != nil {
-		s.replaceController(office.Options{Settled: time.Now().Add(10 * time.Second)})
+		s.replaceController(office.Options{GraceEnd: time.Now().Add(10 * time.Second)})
 	}
 }

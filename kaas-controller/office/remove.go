@@ -13,7 +13,7 @@ var ErrNeeded = errors.New("the broker is still needed")
 // Remove forgets a fenced broker that is not expected back, so that it is no longer listed. One
 // that does come back joins like a new one. Removing an unknown broker succeeds. The only error is
 // ErrNeeded.
-func (o *Office) Remove(node int32) error {
+func (o *Controller) Remove(node int32) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	b := o.brokers[node]

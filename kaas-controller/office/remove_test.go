@@ -23,7 +23,7 @@ func TestRemove(t *testing.T) {
 		if removed, known := w.ledger.Current().Broker(2); known {
 			t.Errorf("still there: %+v", removed)
 		}
-		w.takeOffice(office.Options{})
+		w.startTerm(office.Options{})
 		time.Sleep(time.Second)
 		if _, known := w.ledger.Current().Broker(2); known {
 			t.Error("the next controller brings it back")

@@ -15,7 +15,7 @@ import (
 // A broker has one current session (broker.session), which each Join replaces. Report and Leave do
 // nothing on any other, so a late message from an old connection cannot undo a newer one.
 type session struct {
-	office *Office
+	active *Controller
 	broker *broker
 	ended  chan struct{} // closed when err is set
 	err    error
@@ -25,7 +25,7 @@ type session struct {
 //
 // Errors: ErrReplaced if a higher incarnation of that node id is known, and ErrEnded after the
 // term.
-func (o *Office) Join(h Hello) (Member, error) {
+func (o *Controller) Join(h Hello) (Member, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.hasEnded() {
@@ -58,7 +58,7 @@ func (o *Office) Join(h Hello) (Member, error) {
 	b.Listeners = slices.Clone(h.Listeners)
 	b.Peer = h.Peer
 
-	s := &session{office: o, broker: b, ended: make(chan struct{})}
+	s := &session{active: o, broker: b, ended: make(chan struct{})}
 	b.session = s
 	b.heard = time.Now()
 	// The new session cancels the signs of death that an earlier one has left.
@@ -84,13 +84,13 @@ func (b *broker) forgetProcess() {
 
 // Report implements Member.
 func (s *session) Report(r Report) {
-	s.office.mu.Lock()
-	defer s.office.mu.Unlock()
+	s.active.mu.Lock()
+	defer s.active.mu.Unlock()
 	b := s.broker
 	if b.session != s || b.left {
 		return
 	}
-	if record := s.office.options.Sizes; record != nil && len(r.Sizes) > 0 {
+	if record := s.active.options.Sizes; record != nil && len(r.Sizes) > 0 {
 		record(r.Sizes)
 	}
 	// Sorted, so that a report that differs only in order does not trigger a new plan each second.
@@ -100,18 +100,18 @@ func (s *session) Report(r Report) {
 	b.recordLosses(&r, b.heard)
 	b.recordWrites(&r, b.heard)
 	wrote := b.heard.Add(-r.HeartbeatAge)
-	if b.ID != s.office.options.Node && wrote.After(s.office.peerWrote) {
-		s.office.peerWrote = wrote
+	if b.ID != s.active.options.Node && wrote.After(s.active.peerWrote) {
+		s.active.peerWrote = wrote
 	}
 	if b.said.Applied != r.Applied {
-		defer s.office.advance() // wakes those who wait in Applied and Propagated
+		defer s.active.advance() // wakes those who wait in Applied and Propagated
 	}
 	needsPlan := !b.reported || !b.said.samePlanInputs(&r)
 	b.reported = true
 	b.said = r
 	if needsPlan {
-		s.office.changed = true
-		s.office.wakeLoop()
+		s.active.changed = true
+		s.active.wakeLoop()
 	}
 }
 
@@ -128,7 +128,7 @@ func (r *Report) samePlanInputs(other *Report) bool {
 
 // PeerHeartbeat returns the latest time at which a broker other than the controller wrote to the
 // cluster directory, according to the reports; the zero time before the first report.
-func (o *Office) PeerHeartbeat() time.Time {
+func (o *Controller) PeerHeartbeat() time.Time {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.peerWrote
@@ -137,24 +137,24 @@ func (o *Office) PeerHeartbeat() time.Time {
 // Next implements Member.
 func (s *session) Next(ctx context.Context, after assignment.Version) (*assignment.Assignment, error) {
 	notify := make(chan struct{}, 1)
-	stopWatching := s.office.options.Ledger.Watch(notify)
+	stopWatching := s.active.options.Ledger.Watch(notify)
 	defer stopWatching()
 	for {
 		// An ended session gets no assignment, even if a newer one is ready.
 		select {
 		case <-s.ended:
 			return nil, s.err
-		case <-s.office.ended:
+		case <-s.active.ended:
 			return nil, ErrEnded
 		default:
 		}
-		if a := s.office.options.Ledger.Current(); a.Compare(after) > 0 {
+		if a := s.active.options.Ledger.Current(); a.Compare(after) > 0 {
 			return a, nil
 		}
 		select {
 		case <-notify:
 		case <-s.ended:
-		case <-s.office.ended:
+		case <-s.active.ended:
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
 		}
@@ -164,16 +164,16 @@ func (s *session) Next(ctx context.Context, after assignment.Version) (*assignme
 // Leave implements Member. reset says that the connection was closed without warning. Run then
 // probes the port of the broker, whose process may have died.
 func (s *session) Leave(reset bool) {
-	s.office.mu.Lock()
-	defer s.office.mu.Unlock()
+	s.active.mu.Lock()
+	defer s.active.mu.Unlock()
 	b := s.broker
 	if b.session != s || b.left {
 		return
 	}
 	b.left = true
 	b.mustProbe = reset
-	s.office.advance()
-	s.office.wakeLoop()
+	s.active.advance()
+	s.active.wakeLoop()
 }
 
 func compareLed(a, b Led) int {

@@ -37,7 +37,7 @@ func TestSlotsStayWhileBrokersDo(t *testing.T) {
 					t.Fatal(err)
 				}
 			default:
-				w.takeOffice(office.Options{})
+				w.startTerm(office.Options{})
 			}
 			time.Sleep(6 * time.Second)
 			if now := w.ledger.Current().Slots; !slices.Equal(now, before) {

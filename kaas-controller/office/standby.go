@@ -104,7 +104,7 @@ func (b *broker) uses(volume string) bool {
 }
 
 // eligible returns the brokers that should lead the partitions of a volume, in order.
-func (o *Office) eligible(volume string) (ids []int32) {
+func (o *Controller) eligible(volume string) (ids []int32) {
 	best := rankBlockedOnVolume
 	for id, b := range o.brokers {
 		rank := b.rank()
@@ -125,7 +125,7 @@ func (o *Office) eligible(volume string) (ids []int32) {
 }
 
 // updateStandbys decides which brokers are standbys. One that is not available keeps its reason.
-func (o *Office) updateStandbys(now time.Time) {
+func (o *Controller) updateStandbys(now time.Time) {
 	o.waiveDNSWaits(now)
 	ids := slices.Sorted(maps.Keys(o.brokers))
 	ids = slices.DeleteFunc(ids, func(id int32) bool { return !o.brokers[id].available() })
@@ -180,7 +180,7 @@ func (o *Office) updateStandbys(now time.Time) {
 // replace it. The backoffs of recovered brokers then end at once, because they are the best brokers
 // that are left. A broker that is a standby only because of its rack is healthy, and counts as a
 // replacement.
-func (o *Office) needsStandbys() (needed bool) {
+func (o *Controller) needsStandbys() (needed bool) {
 	for _, b := range o.brokers {
 		if b.State == assignment.Alive && b.rank() <= rankOutsideRacks {
 			return false

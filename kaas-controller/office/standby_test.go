@@ -144,7 +144,7 @@ func TestLostMountIsTheReasonOfADrain(t *testing.T) {
 		f.create(1, 12, "")
 		f.nodes[0].Draining, f.nodes[0].Evidence = true, &office.Evidence{MountLost: true}
 		f.expectAfter(10*time.Second, 0, 6, 6)
-		if b := f.office.Brokers()[0]; b.State != assignment.Draining || b.Reason != "it has lost a mount" {
+		if b := f.active.Brokers()[0]; b.State != assignment.Draining || b.Reason != "it has lost a mount" {
 			t.Errorf("got %+v", b)
 		}
 	})

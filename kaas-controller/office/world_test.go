@@ -81,7 +81,7 @@ type world struct {
 	work   sync.WaitGroup
 
 	mu      sync.Mutex
-	office  *office.Office
+	active  *office.Controller
 	resign  func() // ends the term
 	result  error  // of its Run, when it has ended
 	options office.Options
@@ -110,7 +110,7 @@ func newWorld(t *testing.T, topics, brokers int) *world {
 	for i := range topics {
 		w.addTopic(fmt.Sprint("topic-", i), 3*(i+1))
 	}
-	w.takeOffice(office.Options{})
+	w.startTerm(office.Options{})
 	for i := range brokers {
 		w.start(int32(i), 1)
 	}
@@ -129,20 +129,20 @@ func (w *world) addTopic(name string, partitions int) uuid.UUID {
 	return id
 }
 
-// takeOffice ends the current term, and begins a new controller epoch.
-func (w *world) takeOffice(o office.Options) {
-	w.endOffice()
+// startTerm ends the current term, and begins a new controller epoch.
+func (w *world) startTerm(o office.Options) {
+	w.endTerm()
 	w.ledger.mu.Lock()
 	next := *w.ledger.current
 	next.Epoch++
 	w.ledger.current = &next
 	w.ledger.mu.Unlock()
-	o.Ledger, o.Signs, o.Refuses = w.ledger, w.dirHeartbeats, w.refuses
+	o.Ledger, o.DirectoryHeartbeats, o.Refuses = w.ledger, w.dirHeartbeats, w.refuses
 	ctx, cancel := context.WithCancel(w.ctx)
 	made := office.New(o)
 	done := make(chan struct{})
 	w.mu.Lock()
-	w.office, w.options, w.result = made, o, nil
+	w.active, w.options, w.result = made, o, nil
 	w.resign = func() { cancel(); <-done }
 	w.mu.Unlock()
 	w.work.Go(func() {
@@ -154,7 +154,7 @@ func (w *world) takeOffice(o office.Options) {
 	})
 }
 
-func (w *world) endOffice() {
+func (w *world) endTerm() {
 	w.mu.Lock()
 	resign := w.resign
 	w.mu.Unlock()
@@ -165,7 +165,7 @@ func (w *world) endOffice() {
 
 // end stops everything. synctest wants no goroutine to be left.
 func (w *world) end() {
-	w.endOffice()
+	w.endTerm()
 	w.mu.Lock()
 	started := w.started
 	w.mu.Unlock()
@@ -192,10 +192,10 @@ func (w *world) broker(id int32) *process {
 	return w.brokers[id]
 }
 
-func (w *world) present() *office.Office {
+func (w *world) present() *office.Controller {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.office
+	return w.active
 }
 
 func (w *world) outcome() error {
@@ -220,13 +220,13 @@ func (w *world) refuses(_ context.Context, address string) bool {
 }
 
 // dirHeartbeats simulates the election's listings of the directory heartbeats.
-func (w *world) dirHeartbeats() []office.Sign {
+func (w *world) dirHeartbeats() []office.DirectoryHeartbeat {
 	all, now := w.all(), time.Now()
-	var dirHeartbeats []office.Sign
+	var dirHeartbeats []office.DirectoryHeartbeat
 	for _, p := range all {
 		othersBeat := slices.ContainsFunc(all, func(other *process) bool { return other != p && other.beats() })
 		w.mu.Lock()
-		s := office.Sign{Node: p.hello.Node, Incarnation: p.hello.Incarnation, Reached: !p.flags[unreached], Changed: now}
+		s := office.DirectoryHeartbeat{Node: p.hello.Node, Incarnation: p.hello.Incarnation, Reached: !p.flags[unreached], Changed: now}
 		if !p.stood.IsZero() {
 			s.Changed, s.Still = p.stood, othersBeat && now.Sub(p.stood) >= 3*time.Second
 		}

@@ -121,7 +121,7 @@ func (r *Report) online(volume string) bool {
 
 // compareWrites blocks a broker on each volume that it cannot write to while another broker can. It
 // stays blocked until its outage ends, even if the other broker fails too.
-func (o *Office) compareWrites(now time.Time) {
+func (o *Controller) compareWrites(now time.Time) {
 	for id, b := range o.brokers {
 		for volume, w := range b.writes {
 			blocked := w.failing(now) && (w.blocked || o.writesDuring(w, volume))
@@ -143,7 +143,7 @@ func (o *Office) compareWrites(now time.Time) {
 // writesDuring reports whether some available broker has written to a volume without failure for
 // writeTimeout of another broker's outage. If the volume has never been online for the failing
 // broker, no overlap is needed, and any broker that has never failed on it suffices.
-func (o *Office) writesDuring(outage writeState, volume string) bool {
+func (o *Controller) writesDuring(outage writeState, volume string) bool {
 	for _, other := range o.brokers {
 		w, known := other.writes[volume]
 		if !known || !other.available() {

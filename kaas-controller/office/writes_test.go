@@ -94,7 +94,7 @@ func TestReportOnlyEndsStandbysAndBackoffs(t *testing.T) {
 		f.expectAfter(10*time.Second, 0, 6, 6)
 		f.reportOnly.Store(true)
 		f.expectAfter(10*time.Second, 4, 4, 4)
-		if b := f.office.Brokers()[0]; !b.Slow || b.Standby != "" {
+		if b := f.active.Brokers()[0]; !b.Slow || b.Standby != "" {
 			t.Errorf("the slow broker is %+v", b)
 		}
 		for range 3 {

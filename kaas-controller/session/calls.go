@@ -49,7 +49,7 @@ type here struct {
 }
 
 func (h here) confirm(ctx context.Context) (assignment.Version, error) {
-	return h.active.office.Confirm(ctx, h.hello.Node, h.hello.Incarnation)
+	return h.active.active.Confirm(ctx, h.hello.Node, h.hello.Incarnation)
 }
 
 func (h here) topic(ctx context.Context, id uuid.UUID) (*assignment.Topic, bool, error) {

@@ -17,7 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/session"
 )
 
-// Three brokers, one of them with a real office.Office. One dies, and the others take its
+// Three brokers, one of them with a real office.Controller. One dies, and the others take its
 // partitions.
 func TestClusterLosesABroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -35,7 +35,7 @@ func TestClusterLosesABroker(t *testing.T) {
 		c := deskOf(kept.current)
 		c.node, c.host = 1, network.Host("10.0.0.1")
 		opened := office.New(office.Options{
-			Node: 1, Ledger: kept, Signs: func() []office.Sign { return nil },
+			Node: 1, Ledger: kept, DirectoryHeartbeats: func() []office.DirectoryHeartbeat { return nil },
 			Refuses: func(ctx context.Context, address string) bool {
 				_, err := c.host.Dial(ctx, "tcp", address)
 				return errors.Is(err, syscall.ECONNREFUSED)

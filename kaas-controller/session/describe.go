@@ -30,7 +30,7 @@ func (s *Server) newest() (*assignment.Assignment, *activeState) {
 func (s service) DescribeCluster(context.Context, *controllerv1.DescribeClusterRequest) (*controllerv1.DescribeClusterResponse, error) {
 	a, _ := s.newest()
 	answer := &controllerv1.DescribeClusterResponse{
-		ClusterId: s.options.ClusterID, Controller: assignment.NoBroker, AnsweredByController: s.options.InOffice(),
+		ClusterId: s.options.ClusterID, Controller: assignment.NoBroker, AnsweredByController: s.options.IsActive(),
 		Version: encodeVersion(a.Version),
 	}
 	if c, known := s.options.Controller(); known {
@@ -80,7 +80,7 @@ func (s service) GetPartition(ctx context.Context, r *controllerv1.GetPartitionR
 	}
 	if d != nil {
 		return &controllerv1.GetPartitionResponse{
-			Partition: encodePartition(rows[key.Partition]), Moves: mapAll(d.office.Moves(key), encodeMove), AnsweredByController: true,
+			Partition: encodePartition(rows[key.Partition]), Moves: mapAll(d.active.Moves(key), encodeMove), AnsweredByController: true,
 		}, nil
 	}
 	if controller, err := s.forwardTo(r.GetForwarded()); err == nil {

@@ -92,7 +92,7 @@ func TestOthersNameTheController(t *testing.T) {
 		ClusterID: "test", Current: c.newest, Controller: func() (session.Controller, bool) {
 			return session.Controller{Node: 4, Address: "four:9094"}, true
 		},
-		InOffice: func() bool { return false },
+		IsActive: func() bool { return false },
 	})
 	address, brokers := listenTCP(t, c)
 	client := session.NewHTTPClient(brokers(3).ClientTLS(0), nil)
@@ -128,7 +128,7 @@ func TestOthersAskTheControllerForMoves(t *testing.T) {
 		synctest.Wait()
 		other := &controller{node: node, host: b.host, current: c.newest(), changed: make(chan struct{})}
 		other.server = session.NewServer(session.ServerOptions{
-			ClusterID: "test", Current: other.newest, Controller: b.options.Controller, InOffice: func() bool { return false },
+			ClusterID: "test", Current: other.newest, Controller: b.options.Controller, IsActive: func() bool { return false },
 			Session: func() *session.Client { return b.Client },
 		})
 		listen(t, other, nil)
@@ -186,7 +186,7 @@ func deskOf(a *assignment.Assignment) *controller {
 	c := &controller{current: a, changed: make(chan struct{})}
 	c.server = session.NewServer(session.ServerOptions{
 		ClusterID: "test", Current: c.newest, Controller: func() (session.Controller, bool) { return c.known(), true },
-		InOffice: func() bool { return true },
+		IsActive: func() bool { return true },
 	})
 	c.server.Open(c, c.newest, c.decided)
 	return c

@@ -14,20 +14,20 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
-// heartbeatSource is an Office that remembers heartbeats. It is a separate interface so that other
-// implementations of Office keep compiling.
+// heartbeatSource is an ActiveController that remembers heartbeats. It is a separate interface so
+// that other implementations of ActiveController keep compiling.
 type heartbeatSource interface {
 	Brokers() []office.BrokerStatus
 	History(node int32) (office.BrokerHistory, bool)
 }
 
-var _ heartbeatSource = (*office.Office)(nil)
+var _ heartbeatSource = (*office.Controller)(nil)
 
 func (d *activeState) heartbeats() (heartbeatSource, bool) {
 	if d == nil {
 		return nil, false
 	}
-	source, ok := d.office.(heartbeatSource)
+	source, ok := d.active.(heartbeatSource)
 	return source, ok
 }
 

@@ -50,7 +50,7 @@ func follow(t *testing.T, network *memnet.Network, c *controller) (*broker, *con
 	start(t, b.Run)
 	follower := &controller{node: node, host: b.host, current: c.newest()}
 	follower.server = session.NewServer(session.ServerOptions{
-		Current: follower.newest, Controller: b.options.Controller, InOffice: func() bool { return false },
+		Current: follower.newest, Controller: b.options.Controller, IsActive: func() bool { return false },
 		Session: func() *session.Client { return b.Client },
 	})
 	mount(t, follower, nil)
@@ -90,7 +90,7 @@ func TestEveryBrokerShowsHeartbeats(t *testing.T) {
 		kept := &ledger{current: assignment.With(assignment.Assignment{Version: assignment.Version{Epoch: 5, Generation: 1}, Controller: 1}, nil)}
 		c := deskOf(kept.current)
 		c.node, c.host = 1, network.Host("10.0.0.1")
-		active := office.New(office.Options{Node: 1, Ledger: kept, Signs: func() []office.Sign { return nil }})
+		active := office.New(office.Options{Node: 1, Ledger: kept, DirectoryHeartbeats: func() []office.DirectoryHeartbeat { return nil }})
 		c.server.Open(active, kept.Current, c.decided)
 		start(t, active.Run)
 		stop := mount(t, c, nil)

@@ -83,7 +83,7 @@ func (c *Client) awaitOther(ctx context.Context, controller Controller) bool {
 
 // joinHere runs a session with the controller in this process.
 func (c *Client) joinHere(ctx context.Context, work *sync.WaitGroup, d *activeState, hello office.Hello) (joined bool, err error) {
-	member, err := d.office.Join(hello)
+	member, err := d.active.Join(hello)
 	if err != nil {
 		return false, err
 	}

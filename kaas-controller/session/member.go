@@ -40,7 +40,7 @@ func (s service) Session(ctx context.Context, stream *stream) error {
 	if err != nil {
 		return err
 	}
-	member, err := d.office.Join(hello)
+	member, err := d.active.Join(hello)
 	if err != nil {
 		return encodeError(err)
 	}

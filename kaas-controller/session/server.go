@@ -21,8 +21,8 @@ import (
 // maxRequest bounds a request. A report of 500,000 partitions takes a third of it.
 const maxRequest = 16 << 20
 
-// Office is the active controller, as *office.Office.
-type Office interface {
+// ActiveController decides for the cluster, as *office.Controller does.
+type ActiveController interface {
 	Join(hello office.Hello) (office.Member, error)
 	Confirm(ctx context.Context, node int32, incarnation int64) (assignment.Version, error)
 	Moves(key assignment.Key) []office.Move
@@ -41,7 +41,7 @@ type ServerOptions struct {
 	ClusterID  string
 	Current    func() *assignment.Assignment // the newest that this broker knows, never nil
 	Controller func() (Controller, bool)     // false: none is known
-	InOffice   func() bool                   // this broker is the controller, perhaps before Open
+	IsActive   func() bool                   // this broker is the controller, perhaps before Open
 	Session    func() *Client                // for forwarding calls to the controller
 	Usage      func() *office.Usage          // the newest, for the sessions; nil while it is unknown
 	Logger     zerolog.Logger
@@ -58,7 +58,7 @@ type Server struct {
 
 // activeState is the state that the server needs while this broker is the active controller.
 type activeState struct {
-	office  Office
+	active  ActiveController
 	current func() *assignment.Assignment
 	policy  func() *policy.Policy // the newest
 }
@@ -71,8 +71,8 @@ func NewServer(o ServerOptions) *Server {
 	if o.Controller == nil {
 		o.Controller = func() (Controller, bool) { return Controller{}, false }
 	}
-	if o.InOffice == nil {
-		o.InOffice = func() bool { return false }
+	if o.IsActive == nil {
+		o.IsActive = func() bool { return false }
 	}
 	return &Server{options: o, opened: make(chan struct{})}
 }
@@ -80,8 +80,8 @@ func NewServer(o ServerOptions) *Server {
 // Open lets brokers join the controller o. current returns the newest assignment, and decided the
 // newest policy, which is sent before the assignment that names it. Call closed when the term has
 // ended, which also ends its sessions.
-func (s *Server) Open(o Office, current func() *assignment.Assignment, decided func() *policy.Policy) (closed func()) {
-	opened := &activeState{office: o, current: current, policy: decided}
+func (s *Server) Open(o ActiveController, current func() *assignment.Assignment, decided func() *policy.Policy) (closed func()) {
+	opened := &activeState{active: o, current: current, policy: decided}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.active = opened
@@ -156,7 +156,7 @@ func (s *Server) awaitOpen(ctx context.Context) {
 	active := s.active
 	opened := s.opened
 	s.mu.Unlock()
-	if active != nil || !s.options.InOffice() {
+	if active != nil || !s.options.IsActive() {
 		return
 	}
 	select {
@@ -172,7 +172,7 @@ func (s service) Confirm(ctx context.Context, r *controllerv1.ConfirmRequest) (*
 	if err != nil {
 		return nil, err
 	}
-	version, err := d.office.Confirm(ctx, r.GetNode(), r.GetIncarnation())
+	version, err := d.active.Confirm(ctx, r.GetNode(), r.GetIncarnation())
 	if err != nil {
 		return nil, encodeError(err)
 	}
@@ -199,7 +199,7 @@ func (s service) GetTopic(ctx context.Context, r *controllerv1.GetTopicRequest) 
 // topic looks up a topic, and then checks the claim, which proves that the result was current.
 func (d *activeState) topic(ctx context.Context, id uuid.UUID, node int32, incarnation int64) (*assignment.Topic, bool, error) {
 	t, found := d.current().Topic(id)
-	if _, err := d.office.Confirm(ctx, node, incarnation); err != nil {
+	if _, err := d.active.Confirm(ctx, node, incarnation); err != nil {
 		return nil, false, err
 	}
 	return t, found, nil

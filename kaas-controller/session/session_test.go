@@ -236,7 +236,7 @@ func TestActiveControllerEndsSessions(t *testing.T) {
 		c.set(func() { c.refuse = office.ErrEnded })
 		synctest.Wait()
 		if b.InSession() {
-			t.Error("in session with an office that has ended")
+			t.Error("in session with a controller that has ended")
 		}
 		if err := b.Confirm(t.Context()); !errors.Is(err, session.ErrNoSession) {
 			t.Errorf("confirm: %v", err)
@@ -244,7 +244,7 @@ func TestActiveControllerEndsSessions(t *testing.T) {
 		c.set(func() { c.refuse = nil })
 		time.Sleep(time.Second)
 		if !b.InSession() {
-			t.Error("not in session with the next office")
+			t.Error("not in session with the next controller")
 		}
 	})
 }
@@ -395,12 +395,12 @@ func TestBrokersAreAskedForTheController(t *testing.T) {
 		network := memnet.New()
 		c, stop := serve(t, network, 1, 5)
 		dial := network.Host("10.0.0.7").Dial
-		if inOffice, err := session.Ask(t.Context(), c.address(), nil, dial); err != nil || !inOffice {
-			t.Errorf("in office: %v, %v", inOffice, err)
+		if isActive, err := session.Ask(t.Context(), c.address(), nil, dial); err != nil || !isActive {
+			t.Errorf("active: %v, %v", isActive, err)
 		}
 		stop()
-		if inOffice, err := session.Ask(t.Context(), c.address(), nil, dial); !errors.Is(err, syscall.ECONNREFUSED) || inOffice {
-			t.Errorf("nobody listens: %v, %v", inOffice, err)
+		if isActive, err := session.Ask(t.Context(), c.address(), nil, dial); !errors.Is(err, syscall.ECONNREFUSED) || isActive {
+			t.Errorf("nobody listens: %v, %v", isActive, err)
 		}
 	})
 }
@@ -414,7 +414,7 @@ func noise(size int) string {
 	return string(text)
 }
 
-var _ session.Office = (*office.Office)(nil)
+var _ session.ActiveController = (*office.Controller)(nil)
 
 // It answers pings and sends reports, but reads nothing.
 func TestWhoNeverReadsIsLeft(t *testing.T) {

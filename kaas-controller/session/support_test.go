@@ -19,7 +19,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/session"
 )
 
-// controller is a fake Office that does nothing by itself.
+// controller is a fake ActiveController that does nothing by itself.
 type controller struct {
 	node   int32
 	host   *memnet.Host
@@ -161,7 +161,7 @@ func serve(t *testing.T, network *memnet.Network, node, epoch int32) (c *control
 	c.host = network.Host(fmt.Sprintf("10.0.0.%d", node))
 	c.server = session.NewServer(session.ServerOptions{
 		ClusterID: "test", Current: c.newest, Controller: func() (session.Controller, bool) { return c.known(), true },
-		InOffice: func() bool { return true },
+		IsActive: func() bool { return true },
 	})
 	c.server.Open(c, c.newest, c.decided)
 	return c, listen(t, c, nil)

@@ -137,9 +137,9 @@ func TestElectionZeroOptions(t *testing.T) {
 // A broker joins a controller, and is assigned the only partition.
 func TestSessionZeroOptions(t *testing.T) {
 	type options struct {
-		Office office.Options
-		Server session.ServerOptions
-		Client session.ClientOptions
+		ActiveController office.Options
+		Server           session.ServerOptions
+		Client           session.ClientOptions
 	}
 	eachField(t, func(t *testing.T, field string, leaveOut func(*options)) {
 		if field == "Client.Dial" {
@@ -158,9 +158,9 @@ func TestSessionZeroOptions(t *testing.T) {
 			b := newBroker(t, network, c)
 			b.options.Hello.Peer = "" // nothing dials it
 			o := options{
-				Office: office.Options{Node: 1, Ledger: ledger, Signs: func() []office.Sign { return nil }, Settled: time.Now().Add(time.Hour)},
-				Server: session.ServerOptions{ClusterID: "c", Current: ledger.Current, Controller: b.options.Controller, InOffice: func() bool { return true }},
-				Client: b.options,
+				ActiveController: office.Options{Node: 1, Ledger: ledger, DirectoryHeartbeats: func() []office.DirectoryHeartbeat { return nil }, GraceEnd: time.Now().Add(time.Hour)},
+				Server:           session.ServerOptions{ClusterID: "c", Current: ledger.Current, Controller: b.options.Controller, IsActive: func() bool { return true }},
+				Client:           b.options,
 			}
 			leaveOut(&o)
 			c.server = session.NewServer(o.Server)
@@ -170,11 +170,11 @@ func TestSessionZeroOptions(t *testing.T) {
 			operator := controllerv1.NewControllerServiceClient(web, "http://"+c.address())
 			valueOf(operator.DescribeCluster(t.Context(), &controllerv1.DescribeClusterRequest{}))(t)
 
-			active, ended := office.New(o.Office), make(chan error, 1)
+			active, ended := office.New(o.ActiveController), make(chan error, 1)
 			defer c.server.Open(active, ledger.Current, policies.Current)()
 			go func() { ended <- runFor(t, 5*time.Second, active.Run) }()
 			err := errors.Join(runFor(t, 5*time.Second, session.NewClient(o.Client).Run), <-ended)
-			if isRefused(t, err, field, "Office", "Office.Ledger", "Client", "Client.Controller", "Client.Apply", "Client.Report") {
+			if isRefused(t, err, field, "ActiveController", "ActiveController.Ledger", "Client", "Client.Controller", "Client.Apply", "Client.Report") {
 				return
 			}
 			if seen := b.seen(); len(seen) == 0 || seen[len(seen)-1].Topics()[0].Partitions[0].Assigned != o.Client.Hello.Node {

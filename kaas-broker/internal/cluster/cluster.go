@@ -94,7 +94,7 @@ type Lifecycle interface {
 type Requests interface {
 	Topics() Topics
 	Policies() api.Policies
-	Office() api.Office
+	ActiveController() api.ActiveController
 	Mirrors() control.Mirrors
 	// AssignmentBytes is the size of the stored assignment; 0 except on the active controller.
 	AssignmentBytes() int64

@@ -100,7 +100,7 @@ func (h *handover) run(ctx context.Context) {
 // brokers does not support a resignation yet. Ranks cannot show whether all brokers share the fault
 // of a volume, because each one samples its rank at other times.
 func (h *handover) unconfirmed(cause error) bool {
-	active := h.office.current.Load()
+	active := h.active.current.Load()
 	if active == nil {
 		return false
 	}

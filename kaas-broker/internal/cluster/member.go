@@ -114,5 +114,5 @@ func (m *Member) AssignmentBytes() int64 { return m.controller.AssignmentBytes()
 // Snapshots implements Requests.
 func (m *Member) Snapshots() control.Snapshots { return m.controller.Snapshots() }
 
-// Office implements Requests.
-func (m *Member) Office() api.Office { return &m.office }
+// ActiveController implements Requests.
+func (m *Member) ActiveController() api.ActiveController { return &m.active }

@@ -27,7 +27,7 @@ func (m *membership) Assignment() *assignment.Assignment { return m.placement.Cu
 func (m *membership) InSession() bool { return m.session.InSession() }
 
 func (m *membership) IsController() bool {
-	_, elected := m.election.InOffice()
+	_, elected := m.election.IsActive()
 	return elected
 }
 
@@ -101,14 +101,14 @@ func (m *membership) Leader(topic *catalog.Topic, partition int32) int32 {
 }
 
 func (m *membership) Moves(k assignment.Key) []office.Move {
-	if o := m.office.current.Load(); o != nil {
+	if o := m.active.current.Load(); o != nil {
 		return o.Moves(k)
 	}
 	return nil
 }
 
 func (m *membership) FencingReason(node int32) string {
-	if o := m.office.current.Load(); o != nil {
+	if o := m.active.current.Load(); o != nil {
 		// Without a change, an earlier controller has fenced it.
 		if h, _ := o.History(node); h.State == assignment.Fenced && len(h.Changes) > 0 {
 			return h.Reason
@@ -118,7 +118,7 @@ func (m *membership) FencingReason(node int32) string {
 }
 
 func (m *membership) Heartbeats() (all []office.BrokerHistory) {
-	if o := m.office.current.Load(); o != nil {
+	if o := m.active.current.Load(); o != nil {
 		for _, b := range o.Brokers() {
 			if history, known := o.History(b.ID); known {
 				all = append(all, history)

@@ -50,7 +50,7 @@ func (m *membership) serveTerm(ctx context.Context, elected election.Term) error
 	return term.Run(ctx)
 }
 
-// clusterBrokers is control.Brokers for one term in a cluster. An office.Office keeps the brokers'
+// clusterBrokers is control.Brokers for one term in a cluster. An office.Controller keeps the brokers'
 // sessions, and assigns the partitions.
 type clusterBrokers struct {
 	self    *membership
@@ -59,9 +59,9 @@ type clusterBrokers struct {
 	stopped chan struct{} // closed when the context of Run has ended
 
 	// Set by Open.
-	assignments   *assignment.Ledger
-	office        *office.Office
-	closeSessions func()
+	assignments      *assignment.Ledger
+	activeController *office.Controller
+	closeSessions    func()
 }
 
 func (b *clusterBrokers) Publish(a *assignment.Assignment) { b.self.placement.Apply(a) }
@@ -90,14 +90,14 @@ func (b *clusterBrokers) Open(assignments *assignment.Ledger, policies *policy.L
 		dead = []int32{b.elected.Replaced}
 	}
 	b.assignments = assignments
-	b.office = office.New(office.Options{
-		Node: o.Config.BrokerID, Ledger: assignments, Check: b.CheckClaim, Signs: b.heartbeats, Dead: dead,
-		Settled: b.elected.Settled, Refuses: b.self.peers.refuses, Arrived: arrived,
+	b.activeController = office.New(office.Options{
+		Node: o.Config.BrokerID, Ledger: assignments, Check: b.CheckClaim, DirectoryHeartbeats: b.heartbeats, Dead: dead,
+		GraceEnd: b.elected.GraceEnd, Refuses: b.self.peers.refuses, Arrived: arrived,
 		Sizes:   b.self.controller.ReportSizes,
 		MinLoad: o.Config.Balance.MinLoad, ReportOnly: b.reportOnly, Logger: o.Logger,
 	})
-	b.closeSessions = b.self.sessions.Open(b.office, assignments.Current, policies.Current)
-	b.self.office.current.Store(&termOffice{b.office, assignments})
+	b.closeSessions = b.self.sessions.Open(b.activeController, assignments.Current, policies.Current)
+	b.self.active.current.Store(&termController{b.activeController, assignments})
 }
 
 func (b *clusterBrokers) reportOnly() bool {
@@ -110,7 +110,7 @@ func (b *clusterBrokers) reportOnly() bool {
 // ends the wait, because it waits for the requests whose changes need this check.
 func (b *clusterBrokers) CheckClaim() error {
 	for began := time.Now(); ; {
-		peerWrote := b.self.office.peerHeartbeat()
+		peerWrote := b.self.active.peerHeartbeat()
 		err := b.self.options.Stores.Claim.Check()
 		if err == nil || errors.Is(err, clusterdir.ErrFenced) || errors.Is(err, clusterdir.ErrNotClaimed) ||
 			peerWrote.IsZero() || peerWrote.After(began.Add(evidence.Round)) ||
@@ -126,21 +126,21 @@ func (b *clusterBrokers) CheckClaim() error {
 }
 
 // heartbeats are those that all brokers write to the cluster directory.
-func (b *clusterBrokers) heartbeats() []office.Sign {
-	lives := b.self.election.Lives()
-	dirHeartbeats := make([]office.Sign, len(lives))
-	for i, l := range lives {
-		dirHeartbeats[i] = office.Sign(l)
+func (b *clusterBrokers) heartbeats() []office.DirectoryHeartbeat {
+	heartbeats := b.self.election.BrokerHeartbeats()
+	dirHeartbeats := make([]office.DirectoryHeartbeat, len(heartbeats))
+	for i, l := range heartbeats {
+		dirHeartbeats[i] = office.DirectoryHeartbeat(l)
 	}
 	return dirHeartbeats
 }
 
 func (b *clusterBrokers) ConfigureStore(o *metastore.Options) {
-	o.Place, o.Applied, o.Abandon = leaveUnassigned, b.office.Applied, b.closeTopic
-	o.AllApplied = b.office.AllApplied
+	o.Place, o.Applied, o.Abandon = leaveUnassigned, b.activeController.Applied, b.closeTopic
+	o.AllApplied = b.activeController.AllApplied
 }
 
-// leaveUnassigned leaves the choice of leaders for new partitions to office.Office. They keep their
+// leaveUnassigned leaves the choice of leaders for new partitions to office.Controller. They keep their
 // volumes.
 func leaveUnassigned(_ *assignment.Draft, t *assignment.Topic, from int32) {
 	for i := int(from); i < len(t.Partitions); i++ {
@@ -182,7 +182,7 @@ func (b *clusterBrokers) Run(ctx context.Context) error {
 	defer cancel(nil)
 	context.AfterFunc(ctx, func() { close(b.stopped) })
 	watching.Go(func() { cancel(b.self.handover.awaitResignation(ctx)) })
-	err := b.office.Run(ctx)
+	err := b.activeController.Run(ctx)
 	if reason := context.Cause(ctx); errors.Is(reason, errUnfit) {
 		return reason
 	}
@@ -190,16 +190,16 @@ func (b *clusterBrokers) Run(ctx context.Context) error {
 }
 
 func (b *clusterBrokers) Close() {
-	b.self.office.current.Store(nil)
+	b.self.active.current.Store(nil)
 	b.closeSessions()
 }
 
 func (b *clusterBrokers) Propagated(ctx context.Context, version assignment.Version) error {
-	return b.office.Propagated(ctx, version)
+	return b.activeController.Propagated(ctx, version)
 }
 
 func (b *clusterBrokers) Remove(node int32) error {
-	if err := b.office.Remove(node); err != nil {
+	if err := b.activeController.Remove(node); err != nil {
 		return fmt.Errorf("broker %d: %w", node, err)
 	}
 	return nil

@@ -39,7 +39,7 @@ type membership struct {
 	view       *clusterview.View
 	racks      *clusterview.LeaderRacks // empty without kaas.replicas.same.rack
 	controller *control.Controller
-	office     activeOffice
+	active     memberController
 	peers      *peerClient
 	failures   *failures
 	clients    clientActivity
@@ -66,7 +66,7 @@ func (m *membership) connect() {
 	m.trials = o.Stores.NewProver(m.trialPeers)
 	m.controller = control.New(o.Options, m)
 	m.sessions = session.NewServer(session.ServerOptions{
-		ClusterID: o.Stores.Cluster.ClusterID(), Current: m.Assignment, Controller: m.activeController, InOffice: m.IsController,
+		ClusterID: o.Stores.Cluster.ClusterID(), Current: m.Assignment, Controller: m.activeController, IsActive: m.IsController,
 		Session: func() *session.Client { return m.session },
 		Usage:   m.controller.Usage,
 		Logger:  o.Logger,
@@ -95,7 +95,7 @@ func (m *membership) connect() {
 		InSession:     m.session.InSession,
 		Ask:           m.peers.askIfController,
 		Serve:         m.serveTerm,
-		PeerHeartbeat: m.office.peerHeartbeat,
+		PeerHeartbeat: m.active.peerHeartbeat,
 		Eligible:      func() bool { return o.Stores.Volumes.Fitness().Stands(m.handover.outranked.Load()) },
 		LastInLine:    m.handover.lastInLine,
 		Unsafe:        func(err error) { m.trials.Fail(volumes.ClusterDir, err) },

@@ -119,9 +119,9 @@ func (s *Single) AssignmentBytes() int64 { return s.governor.controller.Assignme
 // Snapshots implements Requests.
 func (s *Single) Snapshots() control.Snapshots { return s.governor.controller.Snapshots() }
 
-// Office implements Requests.
-func (s *Single) Office() api.Office {
-	return soleOffice{s.options.Config.BrokerID, s.options.Follower}
+// ActiveController implements Requests.
+func (s *Single) ActiveController() api.ActiveController {
+	return singleController{s.options.Config.BrokerID, s.options.Follower}
 }
 
 func (s *Single) inMemory() bool { return s.options.Config.Mode == config.ModeDev }

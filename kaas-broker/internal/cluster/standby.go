@@ -42,7 +42,7 @@ func (*Single) SetDrained(drained bool) error {
 }
 
 func (m *membership) SlowBrokers() (ids []int32) {
-	if o := m.office.current.Load(); o != nil {
+	if o := m.active.current.Load(); o != nil {
 		for _, b := range o.Brokers() {
 			if b.Slow {
 				ids = append(ids, b.ID)

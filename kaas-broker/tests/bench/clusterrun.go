@@ -192,13 +192,13 @@ func (l *clusterRun) repeat(ctx context.Context, controller bool, signal syscall
 
 // victim is the controller, or that of the other brokers which leads most.
 func (l *clusterRun) victim(controller bool) (int, error) {
-	asked, office := l.cluster.brokers[0], 0
+	asked, activeNode := l.cluster.brokers[0], 0
 	err := asked.try(func(w *wire) (err error) {
-		office, err = l.cluster.controller(w)
+		activeNode, err = l.cluster.controller(w)
 		return err
 	})
 	if err != nil || controller {
-		return office, err
+		return activeNode, err
 	}
 	leaders, err := l.cluster.leaders(asked, l.topics)
 	led := map[int]int{}
@@ -207,7 +207,7 @@ func (l *clusterRun) victim(controller bool) (int, error) {
 	}
 	victim := 0
 	for node := 1; node <= clusterSize; node++ {
-		if node != office && (victim == 0 || led[node] > led[victim]) {
+		if node != activeNode && (victim == 0 || led[node] > led[victim]) {
 			victim = node
 		}
 	}

@@ -155,11 +155,11 @@ func TestBrokersOfEarlierReleasesAreNoticed(t *testing.T) {
 			return vfs.WriteFileAtomic(root, ".kaas-latency.1", []byte(text))
 		},
 		"election": func(root vfs.Dir, text string) error {
-			signs, err := root.OpenDir("signs")
+			heartbeats, err := root.OpenDir("signs")
 			if err != nil {
 				return err
 			}
-			return errors.Join(signs.Mkdir("broker.1.1."+text), signs.Close())
+			return errors.Join(heartbeats.Mkdir("broker.1.1."+text), heartbeats.Close())
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

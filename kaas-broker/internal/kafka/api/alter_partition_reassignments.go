@@ -124,7 +124,7 @@ func (h *Handlers) reassign(ctx context.Context, client requestDeadline, all []*
 		// Lists that are still being written need their leaders too. Assign begins even if ctx has ended.
 		failed = timely(ctx, h.Topics.SetReplicas(ctx, lists))
 		if failed == nil || errors.Is(failed, assignment.ErrUncertain) {
-			failed = cmp.Or(h.Office.Assign(ctx, leaders), failed)
+			failed = cmp.Or(h.ActiveController.Assign(ctx, leaders), failed)
 		}
 	})
 	for _, one := range all {

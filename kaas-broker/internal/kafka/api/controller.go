@@ -7,10 +7,10 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
-// Office is what administrators ask the controller itself for. Only the active controller can do
-// it: the APIs that use it are forwarded to it. Where this broker is not the controller, the error
-// is metastore.ErrNoController or office.ErrEnded.
-type Office interface {
+// ActiveController is what administrators ask the controller itself for. Only the active controller
+// can do it: the APIs that use it are forwarded to it. Where this broker is not the controller, the
+// error is metastore.ErrNoController or office.ErrEnded.
+type ActiveController interface {
 	// Quorum tells how far each living broker follows the controller.
 	Quorum() (office.Quorum, error)
 	// Assign gives partitions to brokers that live, and returns when all brokers know it.

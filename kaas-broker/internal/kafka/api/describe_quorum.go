@@ -40,7 +40,7 @@ func (h *Handlers) describeQuorum(ctx context.Context, r *protocol.Request, requ
 	var quorum office.Quorum
 	if asksOnlyForIt {
 		var err error
-		if quorum, err = h.Office.Quorum(); err != nil {
+		if quorum, err = h.ActiveController.Quorum(); err != nil {
 			response.ErrorCode, response.ErrorMessage = plainly(err)
 			return response, nil
 		}

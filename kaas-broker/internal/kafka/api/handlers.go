@@ -123,8 +123,8 @@ type Deps struct {
 	Moves Moves
 	// Targets is required by AlterReplicaLogDirs.
 	Targets Targets
-	// Office is required by the APIs that ask the active controller about brokers and leaders.
-	Office Office
+	// ActiveController is required by the APIs that ask the active controller about brokers and leaders.
+	ActiveController ActiveController
 	// Standbys serves `kaas brokers`. Without it, those requests are ignored.
 	Standbys Standbys
 	// LogBounds gives the lag of share groups; nil: it is unknown.

@@ -16,7 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
-// desk is an office that writes down what it is asked for.
+// desk is a controller that writes down what it is asked for.
 type desk struct {
 	quorum   office.Quorum
 	assigned map[assignment.Key]int32
@@ -42,10 +42,10 @@ func (d *desk) Remove(_ context.Context, node int32) error {
 }
 
 // withOffice is a cluster of several brokers whose controller is asked.
-func withOffice(t *testing.T) (*bench, *cluster, *desk) {
+func withActiveController(t *testing.T) (*bench, *cluster, *desk) {
 	t.Helper()
 	c, d := newCluster(), &desk{}
-	return newBench(t, c.use, func(s *setup) { s.office = d }), c, d
+	return newBench(t, c.use, func(s *setup) { s.activeController = d }), c, d
 }
 
 func reassign(partition int32, replicas []int32) *kmsg.AlterPartitionAssignmentsRequest {
@@ -58,7 +58,7 @@ func reassign(partition int32, replicas []int32) *kmsg.AlterPartitionAssignments
 }
 
 func TestReassignments(t *testing.T) {
-	b, c, d := withOffice(t)
+	b, c, d := withActiveController(t)
 	topic := b.topic("t", 3)
 	c.leaders["t-1"] = api.Leadership{Leader: second, Epoch: 3, Assigned: third}
 	c.leaders["t-2"] = api.Leadership{Leader: api.NoBroker, Epoch: 3, Assigned: third}
@@ -85,7 +85,7 @@ func TestReassignments(t *testing.T) {
 				want = map[assignment.Key]int32{{Topic: topic.ID, Partition: test.partition}: test.to}
 			}
 			if !maps.Equal(d.assigned, want) {
-				t.Errorf("the office was asked for %v, want %v", d.assigned, want)
+				t.Errorf("the controller was asked for %v, want %v", d.assigned, want)
 			}
 		})
 	}
@@ -100,7 +100,7 @@ func TestReassignments(t *testing.T) {
 }
 
 func TestElectionWithoutLeader(t *testing.T) {
-	b, c, _ := withOffice(t)
+	b, c, _ := withActiveController(t)
 	b.topic("t", 1)
 	c.leaders["t-0"] = api.Leadership{Leader: api.NoBroker, Epoch: 3, Assigned: third}
 	for kind, want := range []*kerr.Error{kerr.PreferredLeaderNotAvailable, kerr.EligibleLeadersNotAvailable} {
@@ -112,7 +112,7 @@ func TestElectionWithoutLeader(t *testing.T) {
 }
 
 func TestQuorumOfACluster(t *testing.T) {
-	b, _, d := withOffice(t)
+	b, _, d := withActiveController(t)
 	heard := time.UnixMilli(1_700_000_000_000)
 	d.quorum = office.Quorum{
 		Leader: second, Decided: assignment.Version{Epoch: 4, Generation: 50},
@@ -142,7 +142,7 @@ func TestQuorumOfACluster(t *testing.T) {
 }
 
 func TestUnregisterBroker(t *testing.T) {
-	b, _, d := withOffice(t)
+	b, _, d := withActiveController(t)
 	for node, want := range map[int32]*kerr.Error{second: kerr.InvalidRequest, dead: nil, 99: kerr.BrokerIDNotRegistered} {
 		request := kmsg.NewPtrUnregisterBrokerRequest()
 		request.BrokerID = node
@@ -156,7 +156,7 @@ func TestUnregisterBroker(t *testing.T) {
 // Who may not ask is refused at the top, and in each row where the answer has an error there.
 func TestAdministrationNeedsTheCluster(t *testing.T) {
 	c := newCluster()
-	b := newBench(t, c.use, func(s *setup) { s.office, s.authorizer = &desk{}, withoutType(auth.Cluster) })
+	b := newBench(t, c.use, func(s *setup) { s.activeController, s.authorizer = &desk{}, withoutType(auth.Cluster) })
 	b.topic("t", 1)
 	refused := kerr.ClusterAuthorizationFailed
 	moved := ask[*kmsg.AlterPartitionAssignmentsResponse](b, reassign(0, []int32{second}))

@@ -68,7 +68,7 @@ func TestReplicas(t *testing.T) {
 }
 
 func TestReplicaListsFollowTheLeader(t *testing.T) {
-	b, c, _ := withOffice(t)
+	b, c, _ := withActiveController(t)
 	b.create(createRequest(7, wantTopic("t", 1, 1)))
 	expectCode(t, "reassignment", ask[*kmsg.AlterPartitionAssignmentsResponse](b, reassign(0, []int32{third, second})).Topics[0].Partitions[0].ErrorCode, nil)
 	for _, step := range []struct {

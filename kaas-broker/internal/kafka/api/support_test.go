@@ -105,12 +105,12 @@ type setup struct {
 	remote storage.RemoteOptions
 	wrap   func(*setup, api.Partitions) api.Partitions
 	// cluster is what the handlers know of other brokers; nil: there are none.
-	cluster    func(*bench, api.Partitions) api.Cluster
-	office     api.Office
-	authorizer auth.Authorizer
-	fetchQuota api.FetchQuota // nil: none
-	draining   chan struct{}
-	groups     *coordinator.Options // nil: no group coordinator
+	cluster          func(*bench, api.Partitions) api.Cluster
+	activeController api.ActiveController
+	authorizer       auth.Authorizer
+	fetchQuota       api.FetchQuota // nil: none
+	draining         chan struct{}
+	groups           *coordinator.Options // nil: no group coordinator
 	// transactions puts something in front of the coordinator; nil: nothing.
 	transactions func(api.Transactions) api.Transactions
 	// policies puts something in front of those of the bench; nil: nothing.
@@ -130,7 +130,7 @@ type setup struct {
 
 func newBench(t testing.TB, choose ...func(*setup)) *bench {
 	t.Helper()
-	s := setup{fs: vfs.NewMem(256 << 20), office: &desk{}, dataDir: "/data", config: config.Config{
+	s := setup{fs: vfs.NewMem(256 << 20), activeController: &desk{}, dataDir: "/data", config: config.Config{
 		Topics: config.Topics{AutoCreate: true, Partitions: 2},
 		Fetch:  config.Fetch{MaxBytes: 50 << 20, SessionSlots: 4},
 		Values: config.Values{},
@@ -213,7 +213,7 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 		Authorizer: s.authorizer, Policies: decided, FetchQuota: s.fetchQuota, DecodeCounters: b.decodeCounters,
 		Logger: s.logger, Audit: s.audit,
 		Broker:  api.Identity{ClusterID: cluster.ClusterID(), NodeID: nodeID},
-		Cluster: brokers, Office: s.office, Volumes: pool, Moves: s.moves, Targets: s.targets, Leaderless: s.leaderless,
+		Cluster: brokers, ActiveController: s.activeController, Volumes: pool, Moves: s.moves, Targets: s.targets, Leaderless: s.leaderless,
 		SharePartitions: s.sharePartitions, ShareSessions: s.shareSessions, Limits: s.limits, StreamsApps: apps,
 	})
 	b.rows = map[int16]protocol.API{}

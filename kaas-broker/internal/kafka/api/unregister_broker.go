@@ -35,7 +35,7 @@ func (h *Handlers) unregister(ctx context.Context, conn *protocol.Conn, node int
 	}
 	ctx, cancel := context.WithTimeout(ctx, alterTimeout)
 	defer cancel()
-	err := h.Office.Remove(ctx, node)
+	err := h.ActiveController.Remove(ctx, node)
 	if errors.Is(err, office.ErrNeeded) {
 		return refuse(kerr.InvalidRequest, "broker %d is running or still leads partitions: stop it first", node)
 	}

@@ -153,7 +153,7 @@ func TestLogDirsShowCordonedVolumes(t *testing.T) {
 }
 
 func TestReassignmentKeepsTheReplicationFactor(t *testing.T) {
-	b, _, d := withOffice(t)
+	b, _, d := withActiveController(t)
 	b.topic("t", 1)
 	for _, c := range []struct {
 		name     string
@@ -184,7 +184,7 @@ func TestReassignmentKeepsTheReplicationFactor(t *testing.T) {
 }
 
 func TestQuorumListsEndpoints(t *testing.T) {
-	b, _, d := withOffice(t)
+	b, _, d := withActiveController(t)
 	d.quorum = office.Quorum{Leader: second, Followers: []office.Follower{{Node: second}, {Node: third}, {Node: unreachable}}}
 	request := &kmsg.DescribeQuorumRequest{Version: 2, Topics: []kmsg.DescribeQuorumRequestTopic{
 		{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}},

@@ -17,7 +17,7 @@ const (
 	stallThreshold = time.Second            // if Run pauses for longer, this process has stalled
 )
 
-// Office is the controller of one epoch. Make it with New.
+// Controller is the controller of one epoch. Make it with New.
 //
 // Its goal is that every partition has one leader that can serve it, after as few moves as
 // possible. Its inputs are the brokers' reports, their heartbeats in the cluster directory, the
@@ -29,12 +29,12 @@ const (
 //   - Only Run changes the state of a broker or the leader of a partition. Sessions and other
 //     callers record their inputs under mu, and wake it.
 //   - Each plan starts from the current assignment and the latest reports, so a successor needs no
-//     other state of this Office.
+//     other state of this Controller.
 //   - No partition is assigned until the brokers that were alive have reported or timed out
 //     (mayAssign).
-//   - mu is not held during Ledger.Tell, whose subscribers may call this Office.
+//   - mu is not held during Ledger.Tell, whose subscribers may call this Controller.
 //   - No safety depends on a decision, because the claim on a partition fences its former leader.
-type Office struct {
+type Controller struct {
 	options Options
 	began   time.Time
 	wake    chan struct{}  // has one element when Run has something to do
@@ -55,19 +55,19 @@ type Office struct {
 	progress chan struct{}
 }
 
-// New returns an Office that starts from the ledger's assignment. Brokers may join before Run.
-func New(o Options) *Office {
+// New returns a Controller that starts from the ledger's assignment. Brokers may join before Run.
+func New(o Options) *Controller {
 	if o.Refuses == nil {
 		o.Refuses = Refuses
 	}
 	if o.Arrived == nil {
 		o.Arrived = func([]Led) {}
 	}
-	if o.Signs == nil {
-		o.Signs = func() []Sign { return nil }
+	if o.DirectoryHeartbeats == nil {
+		o.DirectoryHeartbeats = func() []DirectoryHeartbeat { return nil }
 	}
 	now := time.Now()
-	office := &Office{
+	active := &Controller{
 		options: o,
 		began:   now,
 		wake:    make(chan struct{}, 1),
@@ -86,13 +86,13 @@ func New(o Options) *Office {
 		progress: make(chan struct{}),
 	}
 	if o.Ledger == nil {
-		close(office.ended) // refuses sessions; Run returns the error
-		return office
+		close(active.ended) // refuses sessions; Run returns the error
+		return active
 	}
 	// Each broker starts in the state that the last controller has recorded, with a whole session
 	// timeout in which to join.
 	for _, row := range o.Ledger.Current().Brokers {
-		office.brokers[row.ID] = &broker{
+		active.brokers[row.ID] = &broker{
 			Broker:        row,
 			heard:         now,
 			why:           "an earlier controller said so",
@@ -101,17 +101,17 @@ func New(o Options) *Office {
 		}
 	}
 	for _, id := range o.Dead {
-		if b := office.brokers[id]; b != nil && id != o.Node {
+		if b := active.brokers[id]; b != nil && id != o.Node {
 			b.gone = "it was the controller, and was replaced"
 		}
 	}
-	return office
+	return active
 }
 
 // Run decides until ctx ends, and then returns nil. ErrCutOff means that the controller should
 // resign. Other errors come from Options.Check, and mean that it may have lost its claim on the
 // cluster directory. All sessions have ended when Run returns.
-func (o *Office) Run(ctx context.Context) error {
+func (o *Controller) Run(ctx context.Context) error {
 	if o.options.Ledger == nil {
 		return errors.New("run controller: Options.Ledger is nil")
 	}
@@ -144,8 +144,8 @@ func (o *Office) Run(ctx context.Context) error {
 
 // decide is one round of Run. It updates the states of the brokers. If an input has changed or a
 // plan is due, it then plans the leaders and writes the changes to the ledger.
-func (o *Office) decide(ctx context.Context, now time.Time) error {
-	o.loop.dirHeartbeats = indexDirHeartbeats(o.options.Signs(), now)
+func (o *Controller) decide(ctx context.Context, now time.Time) error {
+	o.loop.dirHeartbeats = indexDirHeartbeats(o.options.DirectoryHeartbeats(), now)
 	o.mu.Lock()
 	o.probePorts(ctx)
 	// Reports that this process has missed during its own stall must not count against the brokers.
@@ -172,7 +172,7 @@ func (o *Office) decide(ctx context.Context, now time.Time) error {
 	change := o.plan(present, now)
 	// Arrivals are the partitions that brokers report in a new home.
 	arrived := o.arrivals(present, now)
-	o.mu.Unlock() // the ledger notifies subscribers, which may call this Office
+	o.mu.Unlock() // the ledger notifies subscribers, which may call this Controller
 
 	if !change.empty() {
 		o.options.Ledger.Tell(change.apply)
@@ -187,14 +187,14 @@ func (o *Office) decide(ctx context.Context, now time.Time) error {
 }
 
 // wakeLoop makes Run decide without waiting for its ticker. It never blocks.
-func (o *Office) wakeLoop() {
+func (o *Controller) wakeLoop() {
 	select {
 	case o.wake <- struct{}{}:
 	default: // Run has not yet seen the last one
 	}
 }
 
-func (o *Office) hasEnded() bool {
+func (o *Controller) hasEnded() bool {
 	select {
 	case <-o.ended:
 		return true

@@ -8,11 +8,11 @@ import (
 )
 
 // beatsBehind is how many times another broker must renew its heartbeat before an unchanged one
-// counts as stopped; see Life.Still.
+// counts as stopped; see BrokerHeartbeat.Still.
 const beatsBehind = 3
 
-// Life is a broker's heartbeat, as it was seen lately.
-type Life struct {
+// BrokerHeartbeat is a broker's heartbeat, as it was seen lately.
+type BrokerHeartbeat struct {
 	Node        int32
 	Incarnation int64
 	// Reached is set if that broker reports that clients have reached it recently.
@@ -24,35 +24,35 @@ type Life struct {
 	Still bool
 }
 
-// lives follows the heartbeats of all brokers. It compares them with each other and not with a
+// heartbeatTracker follows the heartbeats of all brokers. It compares them with each other and not with a
 // clock, because a slow volume delays them all, and a timeout would then declare every broker dead.
 // The zero value has seen no broker.
-type lives struct {
-	known map[int32]*life
+type heartbeatTracker struct {
+	known map[int32]*trackedBroker
 }
 
-// life is what lives knows of one broker's newest process.
-type life struct {
+// trackedBroker is what a heartbeatTracker knows of one broker's newest process.
+type trackedBroker struct {
 	heartbeat heartbeat
 	changed   time.Time
 	missed    map[int32]int // by node: how often that heartbeat has changed since this one did
 }
 
 // note records a listing. It drops heartbeats that are gone: their brokers have shut down cleanly.
-func (l *lives) note(v view) {
-	if l.known == nil {
-		l.known = map[int32]*life{}
+func (t *heartbeatTracker) note(v view) {
+	if t.known == nil {
+		t.known = map[int32]*trackedBroker{}
 	}
-	maps.DeleteFunc(l.known, func(node int32, _ *life) bool {
+	maps.DeleteFunc(t.known, func(node int32, _ *trackedBroker) bool {
 		_, listed := v.brokers[node]
 		return !listed
 	})
 	var renewed []int32
 	for node, s := range v.brokers {
-		known, found := l.known[node]
+		known, found := t.known[node]
 		switch {
 		case !found || known.heartbeat.incarnation != s.incarnation:
-			l.known[node] = &life{heartbeat: s, changed: v.began, missed: map[int32]int{}}
+			t.known[node] = &trackedBroker{heartbeat: s, changed: v.began, missed: map[int32]int{}}
 		case known.heartbeat != s:
 			known.heartbeat = s
 			known.changed = v.began
@@ -61,7 +61,7 @@ func (l *lives) note(v view) {
 		}
 	}
 	// Each broker that has not renewed its heartbeat has missed one beat of each broker that has.
-	for node, known := range l.known {
+	for node, known := range t.known {
 		if slices.Contains(renewed, node) {
 			continue
 		}
@@ -71,8 +71,8 @@ func (l *lives) note(v view) {
 	}
 }
 
-func (l *life) still() bool {
-	for _, missed := range l.missed {
+func (b *trackedBroker) still() bool {
+	for _, missed := range b.missed {
 		if missed >= beatsBehind {
 			return true
 		}
@@ -81,14 +81,14 @@ func (l *life) still() bool {
 }
 
 // list returns all heartbeats in order of their nodes.
-func (l *lives) list() []Life {
-	all := make([]Life, 0, len(l.known))
-	for node, known := range l.known {
-		all = append(all, Life{
+func (t *heartbeatTracker) list() []BrokerHeartbeat {
+	all := make([]BrokerHeartbeat, 0, len(t.known))
+	for node, known := range t.known {
+		all = append(all, BrokerHeartbeat{
 			Node: node, Incarnation: known.heartbeat.incarnation, Reached: known.heartbeat.detail == reachedWord,
 			Changed: known.changed, Still: known.still(),
 		})
 	}
-	slices.SortFunc(all, func(a, b Life) int { return cmp.Compare(a.Node, b.Node) })
+	slices.SortFunc(all, func(a, b BrokerHeartbeat) int { return cmp.Compare(a.Node, b.Node) })
 	return all
 }

@@ -12,13 +12,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
-// soleOffice is api.Office for a single broker, which leads everything already.
-type soleOffice struct {
+// singleController is api.ActiveController for a single broker, which leads everything already.
+type singleController struct {
 	node     int32
 	follower *catalog.Follower
 }
 
-func (o soleOffice) Quorum() (office.Quorum, error) {
+func (o singleController) Quorum() (office.Quorum, error) {
 	applied := o.follower.Applied()
 	return office.Quorum{
 		Leader: o.node, Decided: applied,
@@ -26,22 +26,22 @@ func (o soleOffice) Quorum() (office.Quorum, error) {
 	}, nil
 }
 
-func (soleOffice) Assign(context.Context, map[assignment.Key]int32) error { return nil }
+func (singleController) Assign(context.Context, map[assignment.Key]int32) error { return nil }
 
-func (soleOffice) Remove(context.Context, int32) error { return office.ErrNeeded }
+func (singleController) Remove(context.Context, int32) error { return office.ErrNeeded }
 
-// activeOffice is api.Office for a member. It holds the office.Office of the current term.
-type activeOffice struct {
-	current atomic.Pointer[termOffice] // nil while another broker is the controller
+// memberController is api.ActiveController for a member. It holds the office.Controller of the current term.
+type memberController struct {
+	current atomic.Pointer[termController] // nil while another broker is the controller
 }
 
-type termOffice struct {
-	*office.Office
+type termController struct {
+	*office.Controller
 
 	ledger *assignment.Ledger
 }
 
-func (a *activeOffice) Quorum() (office.Quorum, error) {
+func (a *memberController) Quorum() (office.Quorum, error) {
 	o := a.current.Load()
 	if o == nil {
 		return office.Quorum{}, metastore.ErrNoController
@@ -49,7 +49,7 @@ func (a *activeOffice) Quorum() (office.Quorum, error) {
 	return o.Quorum(), nil
 }
 
-func (a *activeOffice) Assign(ctx context.Context, leaders map[assignment.Key]int32) error {
+func (a *memberController) Assign(ctx context.Context, leaders map[assignment.Key]int32) error {
 	o := a.current.Load()
 	if o == nil {
 		return metastore.ErrNoController
@@ -57,7 +57,7 @@ func (a *activeOffice) Assign(ctx context.Context, leaders map[assignment.Key]in
 	return o.Assign(ctx, leaders)
 }
 
-func (a *activeOffice) Remove(ctx context.Context, node int32) error {
+func (a *memberController) Remove(ctx context.Context, node int32) error {
 	o := a.current.Load()
 	if o == nil {
 		return metastore.ErrNoController
@@ -79,7 +79,7 @@ func (a *activeOffice) Remove(ctx context.Context, node int32) error {
 
 // peerHeartbeat is when another broker last wrote to the cluster directory, as far as this
 // controller has heard.
-func (a *activeOffice) peerHeartbeat() time.Time {
+func (a *memberController) peerHeartbeat() time.Time {
 	if o := a.current.Load(); o != nil {
 		return o.PeerHeartbeat()
 	}
