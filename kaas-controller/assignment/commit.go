@@ -9,43 +9,43 @@ import (
 )
 
 // startLocked starts the goroutine that writes pending changes. It runs only while there are any.
-func (l *Ledger) startLocked() {
-	if !l.busy {
-		l.busy = true
-		l.work.Go(l.commit)
+func (s *Store) startLocked() {
+	if !s.busy {
+		s.busy = true
+		s.work.Go(s.commit)
 	}
 }
 
 // commit writes until no change is pending.
-func (l *Ledger) commit() {
+func (s *Store) commit() {
 	for {
-		l.mu.Lock()
-		batch := l.waiting
-		ended := l.ended
-		l.waiting = nil
-		l.announced = nil
-		idle := len(batch) == 0 && !l.due
+		s.mu.Lock()
+		batch := s.waiting
+		ended := s.ended
+		s.waiting = nil
+		s.announced = nil
+		idle := len(batch) == 0 && !s.due
 		if ended != nil || idle {
-			l.busy = false
-			l.mu.Unlock()
+			s.busy = false
+			s.mu.Unlock()
 			refuse(batch, ended)
 			return
 		}
-		base := l.Current()
-		unsaved := l.unsaved
-		l.unsaved = false
-		l.due = false
-		l.mu.Unlock()
+		base := s.Current()
+		unsaved := s.unsaved
+		s.unsaved = false
+		s.due = false
+		s.mu.Unlock()
 
 		next := edited(base, batch)
 		needsWrite := unsaved || next != base
-		err := l.writeAndCheck(next, needsWrite)
+		err := s.writeAndCheck(next, needsWrite)
 		if errors.Is(err, vfs.ErrNotReplaced) {
-			l.postpone(unsaved)
+			s.postpone(unsaved)
 			refuse(batch, fmt.Errorf("%w: %w", ErrNotWritten, err))
 			continue
 		}
-		l.finish(base, next, err)
+		s.finish(base, next, err)
 		answer(batch, next, err)
 	}
 }
@@ -53,11 +53,11 @@ func (l *Ledger) commit() {
 // postpone handles a write that has left the file as it was. The epoch continues, because a
 // successor may not be able to write either, and brokers need a controller for sessions and
 // revocations.
-func (l *Ledger) postpone(unsaved bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (s *Store) postpone(unsaved bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if unsaved {
-		l.saveLaterLocked()
+		s.saveLaterLocked()
 	}
 }
 
@@ -76,59 +76,59 @@ func edited(base *Assignment, batch []*change) *Assignment {
 
 // writeAndCheck makes an assignment durable, and then checks the claim. It checks even if nothing
 // has changed, because the refusal of a change also tells a client which topics exist.
-func (l *Ledger) writeAndCheck(next *Assignment, needsWrite bool) error {
+func (s *Store) writeAndCheck(next *Assignment, needsWrite bool) error {
 	if needsWrite {
-		return l.write(next)
+		return s.write(next)
 	}
-	return l.check()
+	return s.check()
 }
 
-func (l *Ledger) save(a *Assignment) error {
-	if err := l.writeAndCheck(a, true); err != nil {
+func (s *Store) save(a *Assignment) error {
+	if err := s.writeAndCheck(a, true); err != nil {
 		return fmt.Errorf("write assignment: %w", err)
 	}
 	return nil
 }
 
-func (l *Ledger) write(a *Assignment) error {
-	data, err := l.encoder.encode(a)
+func (s *Store) write(a *Assignment) error {
+	data, err := s.encoder.encode(a)
 	if err != nil {
 		return fmt.Errorf("encode: %w", err)
 	}
-	l.size.Store(int64(len(data)))
-	return claimed.Write(l.dir, files.Name(a.Epoch), data, l.check)
+	s.size.Store(int64(len(data)))
+	return claimed.Write(s.dir, files.Name(a.Epoch), data, s.check)
 }
 
-func (l *Ledger) check() error {
-	if l.options.Check == nil {
+func (s *Store) check() error {
+	if s.options.Check == nil {
 		return nil
 	}
-	return l.options.Check()
+	return s.options.Check()
 }
 
 // finish publishes what was written, with the changes that were announced meanwhile. After a
 // failure the file's content is unknown, so the epoch is over.
-func (l *Ledger) finish(base, next *Assignment, err error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (s *Store) finish(base, next *Assignment, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if err != nil {
-		l.endLocked(fmt.Errorf("%w: %w", ErrEnded, err))
+		s.endLocked(fmt.Errorf("%w: %w", ErrEnded, err))
 		return
 	}
 	if next != base {
-		l.stored.Store(new(next.Version))
+		s.stored.Store(new(next.Version))
 	}
-	for _, edit := range l.announced {
+	for _, edit := range s.announced {
 		next = next.Edit(edit)
 	}
 	if next != base {
 		// Generations that were announced meanwhile must stay below this one.
-		if present := l.Current().Generation; next.Generation <= present {
+		if present := s.Current().Generation; next.Generation <= present {
 			later := *next
 			later.Generation = present + 1
 			next = &later
 		}
-		l.publishLocked(next)
+		s.publishLocked(next)
 	}
 }
 
@@ -150,18 +150,18 @@ func refuse(batch []*change, err error) {
 	}
 }
 
-func (l *Ledger) publish(a *Assignment) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.publishLocked(a)
+func (s *Store) publish(a *Assignment) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.publishLocked(a)
 }
 
-func (l *Ledger) publishLocked(a *Assignment) {
-	l.current.Store(a)
-	if l.options.Publish != nil {
-		l.options.Publish(a)
+func (s *Store) publishLocked(a *Assignment) {
+	s.current.Store(a)
+	if s.options.Publish != nil {
+		s.options.Publish(a)
 	}
-	for _, ch := range l.watchers {
+	for _, ch := range s.watchers {
 		select {
 		case ch <- struct{}{}:
 		default: // a wake-up is waiting there already

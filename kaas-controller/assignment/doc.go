@@ -1,8 +1,8 @@
 // Package assignment holds what a cluster's controller decides: which topics exist, which broker
 // leads each partition, and which brokers are alive.
 //
-// An Assignment is one immutable version of that state. A Ledger is the controller's handle for
-// changing it, and stores it in a file of the cluster directory.
+// An Assignment is one immutable version of that state. A Store is the controller's handle for
+// changing it, and keeps it in a file of the cluster directory.
 //
 //	assignment.<controller epoch>.json
 //

@@ -44,7 +44,7 @@ func TestLostAssignmentIsNotReplacedByAnOlderOrEmptyOne(t *testing.T) {
 
 func TestVersionFollowsMirrorTopics(t *testing.T) {
 	files, row := vfs.NewMem(0), topic("orders", 1)
-	ledger, dir := open(t, files, assignment.Options{Epoch: 1}), root(t, files)
+	store, dir := open(t, files, assignment.Options{Epoch: 1}), root(t, files)
 	for _, step := range []struct {
 		mirror assignment.Mirror
 		prefix string
@@ -54,7 +54,7 @@ func TestVersionFollowsMirrorTopics(t *testing.T) {
 	} {
 		row = row.Clone()
 		row.Mirror = step.mirror
-		_, err := ledger.Change(t.Context(), func(d *assignment.Draft) error { d.Put(row); return nil })
+		_, err := store.Change(t.Context(), func(d *assignment.Draft) error { d.Put(row); return nil })
 		must.Succeed(t, err)
 		data, err := vfs.ReadFile(dir, "assignment.00000001.json", 1<<20)
 		must.Succeed(t, err)

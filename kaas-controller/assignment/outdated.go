@@ -11,7 +11,7 @@ import (
 // from a backup is. Its retention could delete records, and it lacks later topics.
 var ErrOutdated = errors.New("the list of topics is outdated, as after a restore: stop all brokers, and run kaas repair-volumes")
 
-// ReadAtLeast is Read for a caller that acts on the result. known is a version that Ledger.Stored
+// ReadAtLeast is Read for a caller that acts on the result. known is a version that Store.Stored
 // had returned before this call, or zero. The error also wraps ErrOutdated, or a
 // *storage.CorruptionError if the newest file is lost.
 func ReadAtLeast(dir vfs.Dir, known Version) (*Assignment, error) {
@@ -40,11 +40,11 @@ func readAtLeast(dir vfs.Dir, known Version) (*Assignment, error) {
 
 // Stored is the version that Open or the last Change has made durable. No later reader finds a
 // lower one, unless the file is replaced. It never blocks.
-func (l *Ledger) Stored() Version { return *l.stored.Load() }
+func (s *Store) Stored() Version { return *s.stored.Load() }
 
 // Rewrite writes the file again within about a second, for a caller that has found it missing.
-func (l *Ledger) Rewrite() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.saveLaterLocked()
+func (s *Store) Rewrite() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.saveLaterLocked()
 }

@@ -68,7 +68,7 @@ func TestArrivals(t *testing.T) {
 		if reported := heard.take(); len(reported) > 0 {
 			t.Fatalf("nothing has moved, and it told %v", reported)
 		}
-		moved := assignment.Key{Topic: w.ledger.Current().Topics()[1].ID, Partition: 4}
+		moved := assignment.Key{Topic: w.assignments.Current().Topics()[1].ID, Partition: 4}
 		home := assignment.Home{Volume: "bulk", Copy: 7}
 		w.move(moved, home)
 		time.Sleep(3500 * time.Millisecond)
@@ -78,11 +78,11 @@ func TestArrivals(t *testing.T) {
 		}) {
 			t.Errorf("in 3.5 s it told %v", reported)
 		}
-		w.ledger.Tell(settleIn(moved, home))
+		w.assignments.Tell(settleIn(moved, home))
 		time.Sleep(5 * time.Second)
 		w.move(moved, assignment.Home{Volume: assignment.DefaultVolume}) // by a leader that was replaced
 		time.Sleep(5 * time.Second)
-		if reported := heard.take(); len(reported) > 0 || homeOf(w.ledger.Current(), moved) != home {
+		if reported := heard.take(); len(reported) > 0 || homeOf(w.assignments.Current(), moved) != home {
 			t.Errorf("the home is known, and it told %v", reported)
 		}
 	})
@@ -92,14 +92,14 @@ func TestArrivals(t *testing.T) {
 // it on an older assignment.
 func TestHomesStay(t *testing.T) {
 	play(t, 1, 3, func(t *testing.T, w *world) {
-		topic := w.ledger.Current().Topics()[0]
+		topic := w.assignments.Current().Topics()[0]
 		where := assignment.Partition{Volume: "bulk", Copy: 7, Target: "premium"}
-		w.ledger.mu.Lock()
-		w.ledger.hang = 100 * time.Millisecond
-		w.ledger.mu.Unlock()
+		w.assignments.mu.Lock()
+		w.assignments.hang = 100 * time.Millisecond
+		w.assignments.mu.Unlock()
 		w.broker(2).kill()
 		time.Sleep(50 * time.Millisecond)
-		w.ledger.Tell(func(d *assignment.Draft) {
+		w.assignments.Tell(func(d *assignment.Draft) {
 			next, _ := d.Topic(topic.ID)
 			next = next.Clone()
 			for i := range next.Partitions {
@@ -111,7 +111,7 @@ func TestHomesStay(t *testing.T) {
 		w.broker(1).set(draining, true)
 		time.Sleep(5 * time.Second)
 		w.settle(0)
-		now, _ := w.ledger.Current().Topic(topic.ID)
+		now, _ := w.assignments.Current().Topic(topic.ID)
 		for i, row := range now.Partitions {
 			if row.Home() != where.Home() || row.Target != where.Target {
 				t.Errorf("partition %d: %+v", i, row)
@@ -120,11 +120,11 @@ func TestHomesStay(t *testing.T) {
 	})
 }
 
-// term is a controller with a real ledger, and a callback that records new homes.
+// term is a controller with a real store, and a callback that records new homes.
 type term struct {
-	t      *testing.T
-	ledger *assignment.Ledger
-	active *office.Controller
+	t           *testing.T
+	assignments *assignment.Store
+	active      *office.Controller
 }
 
 var errReplaced = errors.New("another broker has the claim")
@@ -132,7 +132,7 @@ var errReplaced = errors.New("another broker has the claim")
 func begin(t *testing.T, dir vfs.Dir, epoch int32, newest *atomic.Int32) *term {
 	t.Helper()
 	newest.Store(epoch)
-	ledger, err := assignment.Open(dir, assignment.Options{Epoch: epoch, Check: func() error {
+	assignments, err := assignment.Open(dir, assignment.Options{Epoch: epoch, Check: func() error {
 		if newest.Load() != epoch {
 			return errReplaced
 		}
@@ -141,13 +141,13 @@ func begin(t *testing.T, dir vfs.Dir, epoch int32, newest *atomic.Int32) *term {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &term{t: t, ledger: ledger}
+	w := &term{t: t, assignments: assignments}
 	var writes sync.WaitGroup
 	w.active = office.New(office.Options{
-		Ledger: ledger, DirectoryHeartbeats: func() []office.DirectoryHeartbeat { return nil },
+		Assignments: assignments, DirectoryHeartbeats: func() []office.DirectoryHeartbeat { return nil },
 		Arrived: func(all []office.Led) {
 			writes.Go(func() {
-				_, _ = ledger.Change(context.Background(), func(d *assignment.Draft) error {
+				_, _ = assignments.Change(context.Background(), func(d *assignment.Draft) error {
 					for _, led := range all {
 						settleIn(led.Key, led.Home)(d)
 					}
@@ -163,7 +163,7 @@ func begin(t *testing.T, dir vfs.Dir, epoch int32, newest *atomic.Int32) *term {
 		cancel()
 		running.Wait()
 		writes.Wait()
-		ledger.Close()
+		assignments.Close()
 	})
 	return w
 }
@@ -201,24 +201,24 @@ func TestNextControllerKeepsHomes(t *testing.T) {
 		}
 
 		first := begin(t, dir, 1, &newest)
-		_, err = first.ledger.Change(t.Context(), func(d *assignment.Draft) error { d.Put(topic); return nil })
+		_, err = first.assignments.Change(t.Context(), func(d *assignment.Draft) error { d.Put(topic); return nil })
 		if err != nil {
 			t.Fatal(err)
 		}
 		first.report(office.Led{Key: key, Epoch: 8, Home: home})
-		expect("the first", first.ledger.Current(), home)
+		expect("the first", first.assignments.Current(), home)
 
 		second := begin(t, dir, 2, &newest)
 		second.report(office.Led{Key: key, Epoch: 6, Home: assignment.Home{Volume: assignment.DefaultVolume}})
-		expect("the second", second.ledger.Current(), home)
+		expect("the second", second.assignments.Current(), home)
 		first.report(office.Led{Key: key, Epoch: 9, Home: later})
-		expect("the first, replaced", first.ledger.Current(), home)
+		expect("the first, replaced", first.assignments.Current(), home)
 		read, err := assignment.Read(dir)
 		if err != nil {
 			t.Fatal(err)
 		}
 		expect("the file", read, home)
 		second.report(office.Led{Key: key, Epoch: 9, Home: later})
-		expect("the second, told later", second.ledger.Current(), later)
+		expect("the second, told later", second.assignments.Current(), later)
 	})
 }

@@ -114,7 +114,7 @@ func (o *Controller) countFailure(b *broker, next assignment.BrokerState, now ti
 		// a broker that was draining after it lost a mount, for which a restart is the remedy.
 		b.backoff = backoff{}
 	default:
-		b.backoff.fenced(isNamed(o.options.Ledger.Current(), b.ID))
+		b.backoff.fenced(isNamed(o.options.Assignments.Current(), b.ID))
 	}
 }
 

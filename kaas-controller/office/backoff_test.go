@@ -66,9 +66,9 @@ func TestBrokerThatKeepsFreezingGetsNoPartitions(t *testing.T) {
 			}
 		}
 		freeze(3)
-		before := w.ledger.Current()
+		before := w.assignments.Current()
 		freeze(3)
-		if b, _ := w.ledger.Current().Broker(2); !sameRows(before, w.ledger.Current()) || b.Standby != assignment.Unstable {
+		if b, _ := w.assignments.Current().Broker(2); !sameRows(before, w.assignments.Current()) || b.Standby != assignment.Unstable {
 			t.Errorf("partitions still move, or the broker is no standby: %+v", b)
 		}
 		time.Sleep(15 * time.Second)

@@ -97,12 +97,12 @@ func TestHangingFileCall(t *testing.T) {
 // TestVolumeHangs: if all directory heartbeats stop, no broker is fenced.
 func TestVolumeHangs(t *testing.T) {
 	play(t, 4, 3, func(t *testing.T, w *world) {
-		before := w.ledger.Current()
+		before := w.assignments.Current()
 		for _, p := range w.all() {
 			p.set(stalled, true)
 		}
 		time.Sleep(time.Minute)
-		if !sameRows(before, w.ledger.Current()) {
+		if !sameRows(before, w.assignments.Current()) {
 			t.Error("partitions have moved")
 		}
 	})

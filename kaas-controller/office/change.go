@@ -9,9 +9,10 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// change is the result of a plan: the decisions that the assignment lacks. Ledger.Tell may apply it
-// repeatedly, and to a later assignment than the plan has read, such as one with other topics. That
-// is safe, because a change sets absolute values and leaves other writers' fields alone.
+// change is the result of a plan: the decisions that the assignment lacks. AssignmentStore.Tell may
+// apply it repeatedly, and to a later assignment than the plan has read, such as one with other
+// topics. That is safe, because a change sets absolute values and leaves other writers' fields
+// alone.
 type change struct {
 	brokers []assignment.Broker // all of them; nil: no change
 	rows    map[uuid.UUID][]row // by topic; the slots are under uuid.Nil

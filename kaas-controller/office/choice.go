@@ -7,7 +7,7 @@ import (
 
 // choice is an administrator's request to give partitions to certain brokers. Assign queues it in
 // Controller.choices. The next plan moves it to loop.followed and applies it (takeChoices). Once the
-// result of that plan is in the ledger, answer wakes the caller.
+// result of that plan is in the store, answer wakes the caller.
 type choice struct {
 	leaders   map[Key]int32
 	published chan struct{} // closed when the assignment includes the choice
@@ -27,7 +27,7 @@ func (o *Controller) Assign(ctx context.Context, leaders map[Key]int32) error {
 	o.wakeLoop()
 	select {
 	case <-c.published:
-		return o.Applied(ctx, o.options.Ledger.Current().Version)
+		return o.Applied(ctx, o.options.Assignments.Current().Version)
 	case <-o.ended:
 		return ErrEnded
 	case <-ctx.Done():

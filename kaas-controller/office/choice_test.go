@@ -23,7 +23,7 @@ func TestAssign(t *testing.T) {
 		}
 		assigned := func() (count int) {
 			for key := range wanted {
-				if rows(w.ledger.Current())[key].Assigned == 2 {
+				if rows(w.assignments.Current())[key].Assigned == 2 {
 					count++
 				}
 			}
@@ -82,7 +82,7 @@ func TestQuorum(t *testing.T) {
 		w.broker(2).kill()
 		time.Sleep(5 * time.Second)
 		q := w.present().Quorum()
-		if q.Leader != 0 || q.Decided != w.ledger.Current().Version || len(q.Followers) != 2 {
+		if q.Leader != 0 || q.Decided != w.assignments.Current().Version || len(q.Followers) != 2 {
 			t.Fatalf("%+v", q)
 		}
 		for i, f := range q.Followers {

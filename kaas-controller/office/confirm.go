@@ -98,7 +98,7 @@ func (o *Controller) check(ctx context.Context) error {
 		r := o.checks.begin()
 		// The version is read first, so that the check proves that this controller was still active
 		// when it read the version. After the check, it may be replaced at any moment.
-		r.version = o.options.Ledger.Current().Version
+		r.version = o.options.Assignments.Current().Version
 		err := o.checkClaim()
 		if err != nil {
 			r.err = fmt.Errorf("%w: %w", ErrEnded, err)

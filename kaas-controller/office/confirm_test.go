@@ -47,7 +47,7 @@ func TestConfirm(t *testing.T) {
 		var asking sync.WaitGroup
 		ask := func() {
 			earlier := began.Load()
-			if v, err := o.Confirm(ctx, 0, 1); err != nil || v != w.ledger.Current().Version {
+			if v, err := o.Confirm(ctx, 0, 1); err != nil || v != w.assignments.Current().Version {
 				t.Errorf("got %v, %v", v, err)
 			}
 			if completed.Load() <= earlier {
@@ -92,7 +92,7 @@ func TestApplied(t *testing.T) {
 			w.addTopic(fmt.Sprint("new at ", time.Now()), 1)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			if err := w.present().Applied(ctx, w.ledger.Current().Version); !errors.Is(err, want) {
+			if err := w.present().Applied(ctx, w.assignments.Current().Version); !errors.Is(err, want) {
 				t.Errorf("got %v, want %v", err, want)
 			}
 		}
@@ -112,7 +112,7 @@ func TestAllAppliedCountsAFrozenBrokerForEver(t *testing.T) {
 		expect := func(want string) {
 			t.Helper()
 			w.addTopic(fmt.Sprint("new at ", time.Now()), 1)
-			err := w.present().AllApplied(t.Context(), w.ledger.Current().Version)
+			err := w.present().AllApplied(t.Context(), w.assignments.Current().Version)
 			if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 				t.Errorf("got %v, want %q", err, want)
 			}

@@ -32,7 +32,7 @@ const (
 //     other state of this Controller.
 //   - No partition is assigned until the brokers that were alive have reported or timed out
 //     (mayAssign).
-//   - mu is not held during Ledger.Tell, whose subscribers may call this Controller.
+//   - mu is not held during AssignmentStore.Tell, whose subscribers may call this Controller.
 //   - No safety depends on a decision, because the claim on a partition fences its former leader.
 type Controller struct {
 	options Options
@@ -55,7 +55,7 @@ type Controller struct {
 	progress chan struct{}
 }
 
-// New returns a Controller that starts from the ledger's assignment. Brokers may join before Run.
+// New returns a Controller that starts from the stored assignment. Brokers may join before Run.
 func New(o Options) *Controller {
 	if o.Refuses == nil {
 		o.Refuses = Refuses
@@ -85,13 +85,13 @@ func New(o Options) *Controller {
 		changed:  true,
 		progress: make(chan struct{}),
 	}
-	if o.Ledger == nil {
+	if o.Assignments == nil {
 		close(active.ended) // refuses sessions; Run returns the error
 		return active
 	}
 	// Each broker starts in the state that the last controller has recorded, with a whole session
 	// timeout in which to join.
-	for _, row := range o.Ledger.Current().Brokers {
+	for _, row := range o.Assignments.Current().Brokers {
 		active.brokers[row.ID] = &broker{
 			Broker:        row,
 			heard:         now,
@@ -112,14 +112,14 @@ func New(o Options) *Controller {
 // resign. Other errors come from Options.Check, and mean that it may have lost its claim on the
 // cluster directory. All sessions have ended when Run returns.
 func (o *Controller) Run(ctx context.Context) error {
-	if o.options.Ledger == nil {
-		return errors.New("run controller: Options.Ledger is nil")
+	if o.options.Assignments == nil {
+		return errors.New("run controller: Options.Assignments is nil")
 	}
 	defer o.work.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer close(o.ended)
-	stopWatching := o.options.Ledger.Watch(o.wake)
+	stopWatching := o.options.Assignments.Watch(o.wake)
 	defer stopWatching()
 	tick := time.NewTicker(decideInterval)
 	defer tick.Stop()
@@ -143,7 +143,7 @@ func (o *Controller) Run(ctx context.Context) error {
 }
 
 // decide is one round of Run. It updates the states of the brokers. If an input has changed or a
-// plan is due, it then plans the leaders and writes the changes to the ledger.
+// plan is due, it then plans the leaders and writes the changes to the store.
 func (o *Controller) decide(ctx context.Context, now time.Time) error {
 	o.loop.dirHeartbeats = indexDirHeartbeats(o.options.DirectoryHeartbeats(), now)
 	o.mu.Lock()
@@ -162,7 +162,7 @@ func (o *Controller) decide(ctx context.Context, now time.Time) error {
 		return ErrCutOff
 	}
 
-	present := o.options.Ledger.Current()
+	present := o.options.Assignments.Current()
 	o.loop.overloaded = o.sampleLoads(present, now)
 	if !o.changed && present == o.loop.seen && !o.loop.due(now) {
 		o.mu.Unlock()
@@ -172,10 +172,10 @@ func (o *Controller) decide(ctx context.Context, now time.Time) error {
 	change := o.plan(present, now)
 	// Arrivals are the partitions that brokers report in a new home.
 	arrived := o.arrivals(present, now)
-	o.mu.Unlock() // the ledger notifies subscribers, which may call this Controller
+	o.mu.Unlock() // the store notifies subscribers, which may call this Controller
 
 	if !change.empty() {
-		o.options.Ledger.Tell(change.apply)
+		o.options.Assignments.Tell(change.apply)
 	}
 	if len(arrived) > 0 {
 		o.options.Arrived(arrived)

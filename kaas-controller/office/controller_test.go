@@ -13,10 +13,10 @@ import (
 // controller's partitions.
 func TestReplacedController(t *testing.T) {
 	play(t, 4, 3, func(t *testing.T, w *world) {
-		before := w.ledger.Current()
+		before := w.assignments.Current()
 		w.startTerm(office.Options{Node: 1})
 		time.Sleep(30 * time.Second)
-		if !sameRows(before, w.ledger.Current()) {
+		if !sameRows(before, w.assignments.Current()) {
 			t.Error("partitions have moved, though everybody lives")
 		}
 		w.broker(1).kill()
@@ -44,19 +44,19 @@ func TestNewControllerHearsAll(t *testing.T) {
 // TestNewControllerWaits: a broker that is late to join keeps its partitions, unless it is dead.
 func TestNewControllerWaits(t *testing.T) {
 	play(t, 4, 3, func(t *testing.T, w *world) {
-		before := w.ledger.Current()
+		before := w.assignments.Current()
 		w.broker(2).set(cut, true)
 		w.startTerm(office.Options{})
 		time.Sleep(2 * time.Second)
 		w.broker(2).set(cut, false)
 		time.Sleep(10 * time.Second)
-		if !sameRows(before, w.ledger.Current()) {
+		if !sameRows(before, w.assignments.Current()) {
 			t.Error("partitions have moved, though everybody lives")
 		}
 		w.broker(2).set(frozen, true)
 		w.startTerm(office.Options{})
 		time.Sleep(2 * time.Second)
-		if !sameRows(before, w.ledger.Current()) {
+		if !sameRows(before, w.assignments.Current()) {
 			t.Error("partitions have moved within 2 s")
 		}
 		time.Sleep(2 * time.Second)
@@ -147,15 +147,15 @@ func TestControllerCutOff(t *testing.T) {
 // fence brokers for that.
 func TestControllerStoodStill(t *testing.T) {
 	play(t, 4, 3, func(t *testing.T, w *world) {
-		before := w.ledger.Current()
+		before := w.assignments.Current()
 		for _, p := range w.all() {
 			p.set(cut, true)
 		}
-		w.ledger.mu.Lock()
-		w.ledger.hang = 20 * time.Second
-		w.ledger.mu.Unlock()
+		w.assignments.mu.Lock()
+		w.assignments.hang = 20 * time.Second
+		w.assignments.mu.Unlock()
 		if _, err := w.present().Join(office.Hello{Node: 2, Incarnation: 1, Rack: "b"}); err != nil {
-			t.Fatal(err) // the ledger hangs while it publishes the new rack
+			t.Fatal(err) // the store hangs while it publishes the new rack
 		}
 		time.Sleep(19 * time.Second)
 		time.Sleep(2 * time.Second)
@@ -163,7 +163,7 @@ func TestControllerStoodStill(t *testing.T) {
 			p.set(cut, false)
 		}
 		time.Sleep(10 * time.Second)
-		if err := w.outcome(); err != nil || !sameRows(before, w.ledger.Current()) {
+		if err := w.outcome(); err != nil || !sameRows(before, w.assignments.Current()) {
 			t.Errorf("the controller ended with %v, or partitions have moved", err)
 		}
 	})
@@ -181,9 +181,9 @@ func TestFencedWhileTheControllerStandsStill(t *testing.T) {
 				fail(w.broker(2))
 				time.Sleep(10 * time.Second)
 				w.addTopic("new", 6)
-				w.ledger.mu.Lock()
-				w.ledger.hang = 2 * time.Second // when the controller assigns the new partitions
-				w.ledger.mu.Unlock()
+				w.assignments.mu.Lock()
+				w.assignments.hang = 2 * time.Second // when the controller assigns the new partitions
+				w.assignments.mu.Unlock()
 				for i := range 100 {
 					time.Sleep(100 * time.Millisecond)
 					if state := w.state(2); state != assignment.Fenced {

@@ -153,7 +153,7 @@ func (o *Controller) noteFence(b *broker) {
 		b.fencedIn = assignment.Version{}
 		return
 	}
-	a := o.options.Ledger.Current()
+	a := o.options.Assignments.Current()
 	if b.fencedIn != (assignment.Version{}) {
 		return
 	}

@@ -19,7 +19,7 @@
 //   - An overloaded broker sheds partitions: some of them move to brokers with less load.
 //   - A pinned partition stays with the broker that an administrator has chosen.
 //   - The assignment has the brokers, and the actual and the assigned leader of each partition. The
-//     ledger stores it, and a plan is one pass that decides those leaders.
+//     store keeps it, and a plan is one pass that decides those leaders.
 //   - A table is the partitions of one topic, or the slots, during a plan.
 //   - A session carries one broker's reports to the controller, and the assignments back.
 //   - A directory heartbeat is a broker's heartbeat in the cluster directory.

@@ -13,7 +13,7 @@ func TestAssignmentHasTheLoadsOfAFailedBrokerUntilTheTakeover(t *testing.T) {
 	playFleet(t, "aaa", func(t *testing.T, f *fleet) {
 		loads := func() map[office.Key]int64 {
 			found := map[office.Key]int64{}
-			eachRow(f.ledger.Current(), func(key office.Key, row assignment.Partition) {
+			eachRow(f.assignments.Current(), func(key office.Key, row assignment.Partition) {
 				if row.Load != 0 {
 					found[key] = row.Load
 				}

@@ -22,14 +22,14 @@ const mib = 1 << 20
 // fleet is a cheaper world, for hours of virtual time or thousands of partitions. The test's own
 // goroutine plays all brokers.
 type fleet struct {
-	t       *testing.T
-	ledger  *ledger
-	active  *office.Controller
-	stop    func()
-	minLoad int64
-	nodes   map[int32]*node
-	weights map[office.Key]int64
-	leaders map[office.Key]leadership
+	t           *testing.T
+	assignments *memoryStore
+	active      *office.Controller
+	stop        func()
+	minLoad     int64
+	nodes       map[int32]*node
+	weights     map[office.Key]int64
+	leaders     map[office.Key]leadership
 	// A broker takes over at most this many partitions in each step.
 	step      time.Duration
 	takeovers int
@@ -59,7 +59,7 @@ func playFleet(t *testing.T, racks string, play func(*testing.T, *fleet)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		f := &fleet{
-			t: t, ledger: &ledger{t: t, current: assignment.Empty(), watchers: map[*chan<- struct{}]chan<- struct{}{}},
+			t: t, assignments: &memoryStore{t: t, current: assignment.Empty(), watchers: map[*chan<- struct{}]chan<- struct{}{}},
 			nodes: map[int32]*node{}, weights: map[office.Key]int64{}, leaders: map[office.Key]leadership{},
 			stop: func() {}, minLoad: 5 * mib, step: time.Second, takeovers: 1 << 30,
 		}
@@ -78,7 +78,7 @@ func (f *fleet) failOver() {
 	f.stop()
 	ctx, cancel := context.WithCancel(f.t.Context())
 	next := office.New(office.Options{
-		Node: -1, Ledger: f.ledger, MinLoad: f.minLoad, ReportOnly: f.reportOnly.Load,
+		Node: -1, Assignments: f.assignments, MinLoad: f.minLoad, ReportOnly: f.reportOnly.Load,
 		DirectoryHeartbeats: func() []office.DirectoryHeartbeat { return nil }, Refuses: func(context.Context, string) bool { return true },
 	})
 	var running sync.WaitGroup
@@ -115,11 +115,11 @@ func (f *fleet) setFailing(streak time.Duration, ids ...int32) {
 
 // create adds topics, and returns the first partition of the last.
 func (f *fleet) create(topics, partitions int, volume string) (first office.Key) {
-	rows, existing := unled(partitions), len(f.ledger.Current().Topics())
+	rows, existing := unled(partitions), len(f.assignments.Current().Topics())
 	for i := range rows {
 		rows[i].Volume = volume
 	}
-	f.ledger.Tell(func(d *assignment.Draft) {
+	f.assignments.Tell(func(d *assignment.Draft) {
 		for i := range topics {
 			name := fmt.Sprintf("topic-%04d", existing+i)
 			first.Topic = uuid.NewSHA1(uuid.NameSpaceDNS, []byte(name))
@@ -154,7 +154,7 @@ func (f *fleet) run(d time.Duration) int {
 }
 
 func (f *fleet) takeOver() {
-	if a := f.ledger.Current(); a != f.applied {
+	if a := f.assignments.Current(); a != f.applied {
 		f.applied, f.waiting = a, nil
 		eachRow(a, func(key office.Key, row assignment.Partition) {
 			if row.Assigned != row.Leader {
@@ -236,7 +236,7 @@ func (f *fleet) expectAfter(d time.Duration, want ...int) {
 	f.t.Helper()
 	f.run(d)
 	if got := f.counts(); !slices.Equal(got, want) {
-		f.t.Fatalf("the brokers lead %v partitions, want %v: %+v", got, want, f.ledger.Current().Brokers)
+		f.t.Fatalf("the brokers lead %v partitions, want %v: %+v", got, want, f.assignments.Current().Brokers)
 	}
 }
 
@@ -250,7 +250,7 @@ func (f *fleet) counts() (all []int) {
 func (f *fleet) expectNoMoves(d time.Duration) {
 	f.t.Helper()
 	if moves := f.run(d); moves > 0 {
-		f.t.Fatalf("%d partitions have moved: %+v", moves, f.ledger.Current().Brokers)
+		f.t.Fatalf("%d partitions have moved: %+v", moves, f.assignments.Current().Brokers)
 	}
 }
 

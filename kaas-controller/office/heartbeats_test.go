@@ -20,7 +20,7 @@ func TestStateChangeOutlastsTheHeartbeats(t *testing.T) {
 		if len(h.Heartbeats) != 64 || h.Last != h.Heartbeats[63] || time.Since(h.Last.Time) > time.Second {
 			t.Errorf("%d heartbeats, the last one %+v", len(h.Heartbeats), h.Last)
 		}
-		if led, _ := w.leaders(); h.Last.Leading != led[2] || h.Last.Applied != w.ledger.Current().Version {
+		if led, _ := w.leaders(); h.Last.Leading != led[2] || h.Last.Applied != w.assignments.Current().Version {
 			t.Errorf("it leads %d, and its last heartbeat is %+v", led[2], h.Last)
 		}
 		fenced, back := h.Changes[len(h.Changes)-2], h.Changes[len(h.Changes)-1]

@@ -21,7 +21,7 @@ type Move struct {
 // in memory, so of the moves under earlier controllers it has only the last one, which the
 // assignment stores.
 func (o *Controller) Moves(key Key) []Move {
-	current := o.options.Ledger.Current()
+	current := o.options.Assignments.Current()
 	var rows []assignment.Partition
 	if key.IsSlot() {
 		rows = current.Slots

@@ -14,8 +14,8 @@ import (
 
 // Options configure a Controller. Each field is required unless its comment says otherwise.
 type Options struct {
-	Node   int32  // the broker that is controller
-	Ledger Ledger // stores the assignment
+	Node        int32           // the broker that is controller
+	Assignments AssignmentStore // stores the assignment
 	// Check fails if the controller has lost its claim on the cluster directory, which makes it the
 	// active one. Any error ends the term, even an inconclusive one. It must return within a few
 	// seconds. nil: no other process can be controller.
@@ -51,9 +51,9 @@ type Options struct {
 	Logger     zerolog.Logger
 }
 
-// Ledger stores the assignment. *assignment.Ledger implements it for a cluster directory. When the
-// ledger ends, the caller must cancel the context of Run.
-type Ledger interface {
+// AssignmentStore keeps the assignment. *assignment.Store implements it for a cluster directory. When the
+// store ends, the caller must cancel the context of Run.
+type AssignmentStore interface {
 	Current() *assignment.Assignment
 	// Tell publishes a change of brokers, slots or leaders. edit may run more than once.
 	Tell(edit func(*assignment.Draft)) *assignment.Assignment

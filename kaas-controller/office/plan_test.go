@@ -12,7 +12,7 @@ import (
 // TestMovesSayWhy shows the reasons that are reported for a partition's moves.
 func TestMovesSayWhy(t *testing.T) {
 	play(t, 1, 2, func(t *testing.T, w *world) {
-		from := rows(w.ledger.Current())[office.Slot(0)].Assigned
+		from := rows(w.assignments.Current())[office.Slot(0)].Assigned
 		if from == 0 {
 			w.startTerm(office.Options{Node: 1})
 			time.Sleep(time.Second)
@@ -46,7 +46,7 @@ func TestDrain(t *testing.T) {
 		w.broker(1).set(draining, true)
 		time.Sleep(100 * time.Millisecond)
 		left := 0
-		for _, row := range rows(w.ledger.Current()) {
+		for _, row := range rows(w.assignments.Current()) {
 			if row.Assigned == 1 {
 				left++
 			}
@@ -72,15 +72,15 @@ func TestDrain(t *testing.T) {
 // TestNewLeaderDies: a partition that a dead broker should have taken stays where it was.
 func TestNewLeaderDies(t *testing.T) {
 	play(t, 4, 2, func(t *testing.T, w *world) {
-		before := w.ledger.Current()
+		before := w.assignments.Current()
 		w.start(7, 1).set(idle, true)
 		time.Sleep(7 * time.Second)
-		if sameRows(before, w.ledger.Current()) {
+		if sameRows(before, w.assignments.Current()) {
 			t.Fatal("nothing was assigned to the new broker")
 		}
 		w.broker(7).kill()
 		time.Sleep(time.Second)
-		if !sameRows(before, w.ledger.Current()) {
+		if !sameRows(before, w.assignments.Current()) {
 			t.Error("partitions have moved")
 		}
 	})
@@ -123,7 +123,7 @@ func TestContradiction(t *testing.T) {
 			{1, 53, 1, 53},
 		} {
 			say(step.node, step.says)
-			if row := w.ledger.Current().Slots[0]; row.Leader != step.leader || row.Epoch != step.epoch {
+			if row := w.assignments.Current().Slots[0]; row.Leader != step.leader || row.Epoch != step.epoch {
 				t.Errorf("broker %d says %d: got leader %d at %d, want %d at %d",
 					step.node, step.says, row.Leader, row.Epoch, step.leader, step.epoch)
 			}
@@ -137,9 +137,9 @@ func TestTopicMadeMeanwhile(t *testing.T) {
 	play(t, 1, 3, func(t *testing.T, w *world) {
 		w.start(7, 1)
 		time.Sleep(time.Second)
-		w.ledger.mu.Lock()
-		w.ledger.hang = 100 * time.Millisecond
-		w.ledger.mu.Unlock()
+		w.assignments.mu.Lock()
+		w.assignments.hang = 100 * time.Millisecond
+		w.assignments.mu.Unlock()
 		w.broker(7).kill() // it leads nothing yet, so that no broker has more to report
 		time.Sleep(50 * time.Millisecond)
 		w.addTopic("new", 3)
@@ -159,9 +159,9 @@ func TestNewBrokers(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		w.settle(0)
 		w.expectEven()
-		before := w.ledger.Current()
+		before := w.assignments.Current()
 		time.Sleep(time.Minute)
-		if now := w.ledger.Current(); now != before {
+		if now := w.assignments.Current(); now != before {
 			t.Errorf("an even cluster without changes has %d new assignments", now.Generation-before.Generation)
 		}
 	})

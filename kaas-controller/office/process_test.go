@@ -101,7 +101,7 @@ func (p *process) run() {
 		if p.is(frozen) || p.is(cut) {
 			time.Sleep(20 * time.Millisecond)
 			if !p.is(frozen) {
-				applied = p.world.ledger.Current() // from the file
+				applied = p.world.assignments.Current() // from the file
 				p.take(applied)
 			}
 			continue

@@ -28,7 +28,7 @@ func TestRevocationAfterControllerShutdown(t *testing.T) {
 				w.broker(0).set(finished, c.finished)
 				w.startTerm(office.Options{Node: 1})
 				time.Sleep(time.Second)
-				err := w.present().Propagated(t.Context(), w.ledger.Current().Version)
+				err := w.present().Propagated(t.Context(), w.assignments.Current().Version)
 				if !errors.Is(err, c.want) {
 					t.Errorf("got %v, want %v", err, c.want)
 				}

@@ -26,7 +26,7 @@ type Follower struct {
 
 // Quorum returns the version of the assignment that each live broker has applied.
 func (o *Controller) Quorum() Quorum {
-	q := Quorum{Leader: o.options.Node, Decided: o.options.Ledger.Current().Version}
+	q := Quorum{Leader: o.options.Node, Decided: o.options.Assignments.Current().Version}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, id := range slices.Sorted(maps.Keys(o.brokers)) {

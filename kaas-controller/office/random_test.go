@@ -38,9 +38,9 @@ func TestRandomSchedules(t *testing.T) {
 				time.Sleep(30 * time.Second)
 				w.settle(0)
 				w.expectEven()
-				before := w.ledger.Current()
+				before := w.assignments.Current()
 				time.Sleep(10 * time.Second)
-				if w.ledger.Current() != before {
+				if w.assignments.Current() != before {
 					t.Error("an even cluster without changes has new assignments")
 				}
 			})
@@ -100,7 +100,7 @@ func (s *schedule) watch(d time.Duration) {
 		if s.outcome() != nil {
 			s.replaceController(office.Options{GraceEnd: time.Now().Add(10 * time.Second)})
 		}
-		all := rows(s.ledger.Current())
+		all := rows(s.assignments.Current())
 		s.mu.Lock()
 		for key, row := range all {
 			if row.Epoch < s.seen[key] || row.Epoch > s.claims[key].epoch {

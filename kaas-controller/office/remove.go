@@ -21,7 +21,7 @@ func (o *Controller) Remove(node int32) error {
 		return nil
 	}
 	// b.leads means that the broker is not fenced, whether or not it leads a partition.
-	if node == o.options.Node || b.leads() || b.inSession() || isNamed(o.options.Ledger.Current(), node) {
+	if node == o.options.Node || b.leads() || b.inSession() || isNamed(o.options.Assignments.Current(), node) {
 		return ErrNeeded
 	}
 	delete(o.brokers, node)

@@ -20,12 +20,12 @@ func TestRemove(t *testing.T) {
 			}
 		}
 		time.Sleep(time.Second)
-		if removed, known := w.ledger.Current().Broker(2); known {
+		if removed, known := w.assignments.Current().Broker(2); known {
 			t.Errorf("still there: %+v", removed)
 		}
 		w.startTerm(office.Options{})
 		time.Sleep(time.Second)
-		if _, known := w.ledger.Current().Broker(2); known {
+		if _, known := w.assignments.Current().Broker(2); known {
 			t.Error("the next controller brings it back")
 		}
 		w.start(2, 2)

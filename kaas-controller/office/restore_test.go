@@ -114,9 +114,9 @@ func TestRebalancingEndsOnAVolumeThatNoBrokerCanUse(t *testing.T) {
 		f.create(1, 12, "bulk")
 		f.start(2, "a")
 		f.expectAfter(10*time.Second, 4, 4, 4)
-		before := f.ledger.Current()
+		before := f.assignments.Current()
 		f.run(10 * time.Second)
-		eachRow(f.ledger.Current(), func(key office.Key, row assignment.Partition) {
+		eachRow(f.assignments.Current(), func(key office.Key, row assignment.Partition) {
 			if row != rows(before)[key] || row.Moved != nil && row.Moved.Former != nil {
 				t.Errorf("%v still moves: %+v", key, row.Moved)
 			}

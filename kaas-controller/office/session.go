@@ -137,7 +137,7 @@ func (o *Controller) PeerHeartbeat() time.Time {
 // Next implements Member.
 func (s *session) Next(ctx context.Context, after assignment.Version) (*assignment.Assignment, error) {
 	notify := make(chan struct{}, 1)
-	stopWatching := s.active.options.Ledger.Watch(notify)
+	stopWatching := s.active.options.Assignments.Watch(notify)
 	defer stopWatching()
 	for {
 		// An ended session gets no assignment, even if a newer one is ready.
@@ -148,7 +148,7 @@ func (s *session) Next(ctx context.Context, after assignment.Version) (*assignme
 			return nil, ErrEnded
 		default:
 		}
-		if a := s.active.options.Ledger.Current(); a.Compare(after) > 0 {
+		if a := s.active.options.Assignments.Current(); a.Compare(after) > 0 {
 			return a, nil
 		}
 		select {

@@ -140,11 +140,11 @@ func TestWorkForAJoiningBrokerIsLinear(t *testing.T) {
 			f.run(4 * time.Second)
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
-			first := f.ledger.Current().Generation
+			first := f.assignments.Current().Generation
 			f.step, f.takeovers = 2*time.Millisecond, 1
 			moves := f.run(8 * time.Second)
 			runtime.ReadMemStats(&after)
-			generations, allocated = f.ledger.Current().Generation-first, after.TotalAlloc-before.TotalAlloc
+			generations, allocated = f.assignments.Current().Generation-first, after.TotalAlloc-before.TotalAlloc
 			t.Logf("%d partitions: %d moves, %d generations, %d MiB allocated", partitions, moves, generations, allocated/mib)
 			if counts := f.counts(); slices.Max(counts)-slices.Min(counts) > 1 {
 				t.Errorf("the brokers lead %v partitions", counts)

@@ -21,7 +21,7 @@ func TestSlotsStayWhileBrokersDo(t *testing.T) {
 	testtier.NightlyWithRace(t)
 	play(t, 0, 3, func(t *testing.T, w *world) {
 		time.Sleep(10 * time.Second)
-		before := w.ledger.Current().Slots
+		before := w.assignments.Current().Slots
 		random := rand.New(rand.NewPCG(1, 1))
 		var topics []uuid.UUID
 		for step := range 100 {
@@ -30,7 +30,7 @@ func TestSlotsStayWhileBrokersDo(t *testing.T) {
 				topics = append(topics, w.addTopic(fmt.Sprint("topic-", step), 1+random.IntN(4)))
 			case choice < 8:
 				at := random.IntN(len(topics))
-				w.ledger.Tell(func(d *assignment.Draft) { d.Remove(topics[at]) })
+				w.assignments.Tell(func(d *assignment.Draft) { d.Remove(topics[at]) })
 				topics = slices.Delete(topics, at, at+1)
 			case choice < 9:
 				if err := w.present().Assign(t.Context(), map[assignment.Key]int32{{Topic: topics[0]}: random.Int32N(3)}); err != nil {
@@ -40,13 +40,13 @@ func TestSlotsStayWhileBrokersDo(t *testing.T) {
 				w.startTerm(office.Options{})
 			}
 			time.Sleep(6 * time.Second)
-			if now := w.ledger.Current().Slots; !slices.Equal(now, before) {
+			if now := w.assignments.Current().Slots; !slices.Equal(now, before) {
 				t.Fatalf("step %d: the slots are\n%+v, and were\n%+v", step, now, before)
 			}
 		}
 		w.start(7, 1)
 		time.Sleep(10 * time.Second)
-		if !slices.ContainsFunc(w.ledger.Current().Slots, func(s assignment.Partition) bool { return s.Leader == 7 }) {
+		if !slices.ContainsFunc(w.assignments.Current().Slots, func(s assignment.Partition) bool { return s.Leader == 7 }) {
 			t.Error("a new broker got no slot")
 		}
 	})

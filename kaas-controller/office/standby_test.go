@@ -116,7 +116,7 @@ func TestCommonFaultStartsNoBackoff(t *testing.T) {
 		f.expectNoMoves(8 * time.Second)
 		f.setLost(0, 0)
 		f.expectNoMoves(time.Minute)
-		for _, b := range f.ledger.Current().Brokers {
+		for _, b := range f.assignments.Current().Brokers {
 			if b.Failures > 0 {
 				t.Errorf("%+v", b)
 			}

@@ -20,7 +20,7 @@ func TestVolumeOfSomeBrokers(t *testing.T) {
 			p.use("bulk")
 		}
 		id := w.addTopic("new", 12)
-		w.ledger.Tell(func(d *assignment.Draft) {
+		w.assignments.Tell(func(d *assignment.Draft) {
 			row, _ := d.Topic(id)
 			next := row.Clone()
 			for i := range next.Partitions {
@@ -30,7 +30,7 @@ func TestVolumeOfSomeBrokers(t *testing.T) {
 		})
 		led := func(by int32) (count int) {
 			for i := range int32(12) {
-				if rows(w.ledger.Current())[assignment.Key{Topic: id, Partition: i}].Leader == by {
+				if rows(w.assignments.Current())[assignment.Key{Topic: id, Partition: i}].Leader == by {
 					count++
 				}
 			}
@@ -47,9 +47,9 @@ func TestVolumeOfSomeBrokers(t *testing.T) {
 		if led(2) != 0 || led(0) < 4 || led(1) < 4 {
 			t.Errorf("without the volume broker 2 leads %d, the others %d and %d", led(2), led(0), led(1))
 		}
-		before := w.ledger.Current()
+		before := w.assignments.Current()
 		time.Sleep(time.Minute)
-		if !sameRows(before, w.ledger.Current()) {
+		if !sameRows(before, w.assignments.Current()) {
 			t.Error("partitions go on moving")
 		}
 		w.broker(0).use()

@@ -15,8 +15,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
-// ledger keeps the assignment in memory.
-type ledger struct {
+// memoryStore keeps the assignment in memory.
+type memoryStore struct {
 	t        *testing.T
 	mu       sync.Mutex
 	current  *assignment.Assignment
@@ -24,13 +24,13 @@ type ledger struct {
 	hang     time.Duration // how long the next Tell blocks
 }
 
-func (l *ledger) Current() *assignment.Assignment {
+func (l *memoryStore) Current() *assignment.Assignment {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.current
 }
 
-func (l *ledger) Tell(edit func(*assignment.Draft)) *assignment.Assignment {
+func (l *memoryStore) Tell(edit func(*assignment.Draft)) *assignment.Assignment {
 	l.mu.Lock()
 	hang := l.hang
 	l.hang = 0
@@ -52,7 +52,7 @@ func (l *ledger) Tell(edit func(*assignment.Draft)) *assignment.Assignment {
 	return next
 }
 
-func (l *ledger) Watch(ch chan<- struct{}) (stop func()) {
+func (l *memoryStore) Watch(ch chan<- struct{}) (stop func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.watchers[&ch] = ch
@@ -76,9 +76,9 @@ func sameRows(a, b *assignment.Assignment) bool {
 
 // world is a directory with claims, brokers that work on it, and at most one controller.
 type world struct {
-	t      *testing.T
-	ledger *ledger
-	work   sync.WaitGroup
+	t           *testing.T
+	assignments *memoryStore
+	work        sync.WaitGroup
 
 	mu      sync.Mutex
 	active  *office.Controller
@@ -103,10 +103,10 @@ const slots = 4
 // and the first of them as controller.
 func newWorld(t *testing.T, topics, brokers int) *world {
 	w := &world{
-		t: t, ctx: t.Context(), ledger: &ledger{t: t, current: assignment.Empty(), watchers: map[*chan<- struct{}]chan<- struct{}{}},
+		t: t, ctx: t.Context(), assignments: &memoryStore{t: t, current: assignment.Empty(), watchers: map[*chan<- struct{}]chan<- struct{}{}},
 		claims: map[assignment.Key]claim{}, homes: map[assignment.Key]assignment.Home{}, brokers: map[int32]*process{},
 	}
-	w.ledger.Tell(func(d *assignment.Draft) { d.SetSlots(unled(slots)) })
+	w.assignments.Tell(func(d *assignment.Draft) { d.SetSlots(unled(slots)) })
 	for i := range topics {
 		w.addTopic(fmt.Sprint("topic-", i), 3*(i+1))
 	}
@@ -123,7 +123,7 @@ func unled(partitions int) []assignment.Partition {
 
 func (w *world) addTopic(name string, partitions int) uuid.UUID {
 	id := uuid.NewSHA1(uuid.NameSpaceDNS, []byte(name))
-	w.ledger.Tell(func(d *assignment.Draft) {
+	w.assignments.Tell(func(d *assignment.Draft) {
 		d.Put(&assignment.Topic{Name: name, ID: id, State: assignment.Live, Partitions: unled(partitions)})
 	})
 	return id
@@ -132,12 +132,12 @@ func (w *world) addTopic(name string, partitions int) uuid.UUID {
 // startTerm ends the current term, and begins a new controller epoch.
 func (w *world) startTerm(o office.Options) {
 	w.endTerm()
-	w.ledger.mu.Lock()
-	next := *w.ledger.current
+	w.assignments.mu.Lock()
+	next := *w.assignments.current
 	next.Epoch++
-	w.ledger.current = &next
-	w.ledger.mu.Unlock()
-	o.Ledger, o.DirectoryHeartbeats, o.Refuses = w.ledger, w.dirHeartbeats, w.refuses
+	w.assignments.current = &next
+	w.assignments.mu.Unlock()
+	o.Assignments, o.DirectoryHeartbeats, o.Refuses = w.assignments, w.dirHeartbeats, w.refuses
 	ctx, cancel := context.WithCancel(w.ctx)
 	made := office.New(o)
 	done := make(chan struct{})
@@ -243,7 +243,7 @@ func (w *world) leaders() (count map[int32]int, agrees bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	count, agrees = map[int32]int{}, true
-	for key, row := range rows(w.ledger.Current()) {
+	for key, row := range rows(w.assignments.Current()) {
 		c := w.claims[key]
 		if c.holder == nil || c.holder.flags[dead] {
 			agrees = false
@@ -284,20 +284,20 @@ func (w *world) settle(within time.Duration) time.Duration {
 			return took
 		}
 		if took > within {
-			w.t.Fatalf("not settled after %v: %v lead, %+v", took, count, w.ledger.Current().Brokers)
+			w.t.Fatalf("not settled after %v: %v lead, %+v", took, count, w.assignments.Current().Brokers)
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
 }
 
 func (w *world) state(id int32) assignment.BrokerState {
-	b, _ := w.ledger.Current().Broker(id)
+	b, _ := w.assignments.Current().Broker(id)
 	return b.State
 }
 
 func (w *world) expectEven() {
 	w.t.Helper()
-	a := w.ledger.Current()
+	a := w.assignments.Current()
 	counts := map[bool]map[int32]int{true: {}, false: {}} // of slots, and of partitions
 	for key, row := range rows(a) {
 		counts[key.IsSlot()][row.Leader]++

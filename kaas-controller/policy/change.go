@@ -19,17 +19,17 @@ var errAbandoned = errors.New("the change was abandoned")
 // writes nothing if nothing differs. An error of edit is returned as it is, after a check of the
 // claim, and changes nothing; edit must not keep the copy.
 //
-// Errors of the ledger: assignment.ErrNotBegun, assignment.ErrUncertain, assignment.ErrEnded,
+// Errors of the store: assignment.ErrNotBegun, assignment.ErrUncertain, assignment.ErrEnded,
 // ErrNotWritten, ErrNotStored, and ErrTooLarge.
-func (l *Ledger) Change(ctx context.Context, edit func(next *Policy) error) (*Policy, error) {
-	return l.submit(ctx, edit, nil)
+func (s *Store) Change(ctx context.Context, edit func(next *Policy) error) (*Policy, error) {
+	return s.submit(ctx, edit, nil)
 }
 
 // ChangeBatched is Change, except that the calls that wait at the same time share one write. So
 // edit can see changes that are not stored yet, and runs again on a new copy if one of those fails.
 // Each call succeeds or fails as it would alone.
-func (l *Ledger) ChangeBatched(ctx context.Context, edit func(next *Policy) error) (*Policy, error) {
-	return l.submit(ctx, edit, l.waiting)
+func (s *Store) ChangeBatched(ctx context.Context, edit func(next *Policy) error) (*Policy, error) {
+	return s.submit(ctx, edit, s.waiting)
 }
 
 // request connects a caller with the goroutine that writes. The edit runs on the caller's
@@ -44,7 +44,7 @@ type request struct {
 }
 
 // submit writes alone if waiting is nil.
-func (l *Ledger) submit(ctx context.Context, edit func(next *Policy) error, waiting chan *request) (*Policy, error) {
+func (s *Store) submit(ctx context.Context, edit func(next *Policy) error, waiting chan *request) (*Policy, error) {
 	outcome := assignment.ErrNotBegun
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("%w: %w", outcome, err)
@@ -53,10 +53,10 @@ func (l *Ledger) submit(ctx context.Context, edit func(next *Policy) error, wait
 	defer close(r.abandoned)
 	select {
 	case waiting <- r:
-	case l.turn <- struct{}{}:
+	case s.turn <- struct{}{}:
 		go func() { // Close waits for it: it ends the turn
-			defer l.end()
-			l.commit(collect(r, waiting))
+			defer s.end()
+			s.commit(collect(r, waiting))
 		}()
 	case <-ctx.Done():
 	}
@@ -102,11 +102,11 @@ func (r *request) edit(next *Policy) error {
 
 // commit answers all requests of a batch. One that fails is split until the failure is that of a
 // single request: a refused or oversized edit must not fail a revocation.
-func (l *Ledger) commit(batch []*request) {
-	next, err := l.attempt(batch)
+func (s *Store) commit(batch []*request) {
+	next, err := s.attempt(batch)
 	if err != nil && len(batch) > 1 {
-		l.commit(batch[:len(batch)/2])
-		l.commit(batch[len(batch)/2:])
+		s.commit(batch[:len(batch)/2])
+		s.commit(batch[len(batch)/2:])
 		return
 	}
 	for _, r := range batch {
@@ -115,20 +115,20 @@ func (l *Ledger) commit(batch []*request) {
 	}
 }
 
-func (l *Ledger) attempt(batch []*request) (*Policy, error) {
-	if err := l.Err(); err != nil {
+func (s *Store) attempt(batch []*request) (*Policy, error) {
+	if err := s.Err(); err != nil {
 		return nil, err
 	}
-	base := l.Current()
+	base := s.Current()
 	alone := len(batch) == 1
 	next, data, refusal := edited(base, batch)
-	if next == base && l.Unsaved() { // success must mean that the policy is stored
+	if next == base && s.Unsaved() { // success must mean that the policy is stored
 		data, refusal = base.Encode()
 	}
 	if refusal != nil && !alone {
 		return nil, refusal
 	}
-	if err := l.writeAndCheck(next, data, alone); err != nil {
+	if err := s.writeAndCheck(next, data, alone); err != nil {
 		return nil, err
 	}
 	if refusal != nil {

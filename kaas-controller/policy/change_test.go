@@ -24,7 +24,7 @@ type edit = func(*policy.Policy) error
 var errPanicked = errors.New("the edit has panicked")
 
 // together makes the edits wait at the same time.
-func together(ctx context.Context, l *policy.Ledger, edits ...edit) []error {
+func together(ctx context.Context, l *policy.Store, edits ...edit) []error {
 	gate, errs := make(chan struct{}), make([]error, len(edits))
 	go l.Change(ctx, func(*policy.Policy) error { <-gate; return nil })
 	synctest.Wait()

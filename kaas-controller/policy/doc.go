@@ -1,7 +1,7 @@
 // Package policy stores a cluster's credentials, ACLs, quotas and dynamic broker settings.
 //
-// A Policy is one immutable version of that state. A Ledger is the controller's handle for changing
-// it, and stores it in a file of the cluster directory.
+// A Policy is one immutable version of that state. A Store is the controller's handle for changing
+// it, and keeps it in a file of the cluster directory.
 //
 //	users.<controller epoch>.json
 //

@@ -23,7 +23,7 @@ func TestFailedWriteReportsALostClaim(t *testing.T) {
 		e.write, e.fenced = test.write, test.check
 		_, err := e.Change(t.Context(), allow("bob"))
 		if !errors.Is(err, test.want) || (e.Err() != nil) != test.ends {
-			t.Errorf("write %v, check %v: got %v, and the ledger ended with %v", test.write, test.check, err, e.Err())
+			t.Errorf("write %v, check %v: got %v, and the store ended with %v", test.write, test.check, err, e.Err())
 		}
 	}
 }

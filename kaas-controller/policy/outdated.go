@@ -14,10 +14,10 @@ var ErrOutdated = errors.New("the users and ACLs are outdated, as after a restor
 
 // Stored is the last version that has been made durable. No later reader finds a lower one, unless the
 // file is replaced. It never blocks.
-func (l *Ledger) Stored() assignment.Version { return *l.stored.Load() }
+func (s *Store) Stored() assignment.Version { return *s.stored.Load() }
 
 // CheckNotOlder fails with ErrOutdated if the policy is older than stored, which is zero, or a version that
-// Ledger.Stored had returned before the policy was read. A policy without a generation passes, because a
+// Store.Stored had returned before the policy was read. A policy without a generation passes, because a
 // repair or a person has written it.
 func (p *Policy) CheckNotOlder(stored assignment.Version) error {
 	if p.Generation > 0 && p.Compare(stored) < 0 {

@@ -14,9 +14,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
 )
 
-// exhaustible is a ledger with a user, an ACL that allows and one that denies.
+// exhaustible is a store with a user, an ACL that allows and one that denies.
 type exhaustible struct {
-	*policy.Ledger
+	*policy.Store
 
 	files         vfs.FS
 	write, fenced error
@@ -31,7 +31,7 @@ func newExhaustible(t *testing.T) *exhaustible {
 		}
 		return nil
 	})
-	e.Ledger = open(t, e.files, policy.Options{Epoch: 1, Check: func() error { return e.fenced }, Publish: func(p *policy.Policy) { e.published = p }})
+	e.Store = open(t, e.files, policy.Options{Epoch: 1, Check: func() error { return e.fenced }, Publish: func(p *policy.Policy) { e.published = p }})
 	_, err := e.Change(t.Context(), func(next *policy.Policy) error {
 		err := errors.Join(allow("ada")(next), allow("eve")(next))
 		next.Rules[1].Permission = auth.Deny

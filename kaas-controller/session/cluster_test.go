@@ -23,7 +23,7 @@ func TestClusterLosesABroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const partitions = 30
 		network := memnet.New()
-		kept := &ledger{}
+		kept := &memoryStore{}
 		unled := assignment.Partition{Assigned: assignment.NoBroker, Leader: assignment.NoBroker}
 		orders := topic("orders", 0)
 		orders.Partitions = slices.Repeat([]assignment.Partition{unled}, partitions)
@@ -35,7 +35,7 @@ func TestClusterLosesABroker(t *testing.T) {
 		c := deskOf(kept.current)
 		c.node, c.host = 1, network.Host("10.0.0.1")
 		opened := office.New(office.Options{
-			Node: 1, Ledger: kept, DirectoryHeartbeats: func() []office.DirectoryHeartbeat { return nil },
+			Node: 1, Assignments: kept, DirectoryHeartbeats: func() []office.DirectoryHeartbeat { return nil },
 			Refuses: func(ctx context.Context, address string) bool {
 				_, err := c.host.Dial(ctx, "tcp", address)
 				return errors.Is(err, syscall.ECONNREFUSED)
@@ -108,20 +108,20 @@ func newLeader(node int32, host *memnet.Host, c *controller) *session.Client {
 	return session.NewClient(o)
 }
 
-// ledger keeps an assignment in memory.
-type ledger struct {
+// memoryStore keeps an assignment in memory.
+type memoryStore struct {
 	mu       sync.Mutex
 	current  *assignment.Assignment
 	watchers []chan<- struct{}
 }
 
-func (l *ledger) Current() *assignment.Assignment {
+func (l *memoryStore) Current() *assignment.Assignment {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.current
 }
 
-func (l *ledger) Tell(edit func(*assignment.Draft)) *assignment.Assignment {
+func (l *memoryStore) Tell(edit func(*assignment.Draft)) *assignment.Assignment {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.current = l.current.Edit(edit)
@@ -134,7 +134,7 @@ func (l *ledger) Tell(edit func(*assignment.Draft)) *assignment.Assignment {
 	return l.current
 }
 
-func (l *ledger) Watch(ch chan<- struct{}) (stop func()) {
+func (l *memoryStore) Watch(ch chan<- struct{}) (stop func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.watchers = append(l.watchers, ch)
@@ -146,7 +146,7 @@ func (l *ledger) Watch(ch chan<- struct{}) (stop func()) {
 }
 
 // leaders counts what each broker leads.
-func (l *ledger) leaders() map[int32]int {
+func (l *memoryStore) leaders() map[int32]int {
 	a, counts := l.Current(), map[int32]int{}
 	for _, p := range slices.Concat(a.Slots, a.Topics()[0].Partitions) {
 		counts[p.Leader]++

@@ -87,10 +87,10 @@ func expectJSON(t *testing.T, c *controller, procedure, body string, status int,
 func TestEveryBrokerShowsHeartbeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := memnet.New()
-		kept := &ledger{current: assignment.With(assignment.Assignment{Version: assignment.Version{Epoch: 5, Generation: 1}, Controller: 1}, nil)}
+		kept := &memoryStore{current: assignment.With(assignment.Assignment{Version: assignment.Version{Epoch: 5, Generation: 1}, Controller: 1}, nil)}
 		c := deskOf(kept.current)
 		c.node, c.host = 1, network.Host("10.0.0.1")
-		active := office.New(office.Options{Node: 1, Ledger: kept, DirectoryHeartbeats: func() []office.DirectoryHeartbeat { return nil }})
+		active := office.New(office.Options{Node: 1, Assignments: kept, DirectoryHeartbeats: func() []office.DirectoryHeartbeat { return nil }})
 		c.server.Open(active, kept.Current, c.decided)
 		start(t, active.Run)
 		stop := mount(t, c, nil)

@@ -55,12 +55,12 @@ func TestAssignmentZeroOptions(t *testing.T) {
 		valueOf(assignment.Open(dir, assignment.Options{Epoch: 1}))(t).Close()
 		o := assignment.Options{Epoch: 2, Controller: 1}
 		leaveOut(&o)
-		ledger, err := assignment.Open(dir, o)
+		assignments, err := assignment.Open(dir, o)
 		if isRefused(t, err, field, "Epoch") {
 			return
 		}
-		valueOf(ledger.Change(t.Context(), func(d *assignment.Draft) error { d.Put(topic("t", 1)); return nil }))(t)
-		ledger.Close()
+		valueOf(assignments.Change(t.Context(), func(d *assignment.Draft) error { d.Put(topic("t", 1)); return nil }))(t)
+		assignments.Close()
 		next := valueOf(assignment.Open(dir, assignment.Options{Epoch: 3}))(t)
 		defer next.Close()
 		if len(next.Current().Topics()) != 1 {
@@ -75,15 +75,15 @@ func TestPolicyZeroOptions(t *testing.T) {
 		valueOf(policy.Open(dir, policy.Options{Epoch: 1}))(t).Close()
 		o := policy.Options{Epoch: 2}
 		leaveOut(&o)
-		ledger, err := policy.Open(dir, o)
+		policyStore, err := policy.Open(dir, o)
 		if isRefused(t, err, field, "Epoch") {
 			return
 		}
-		valueOf(ledger.Change(t.Context(), func(p *policy.Policy) error {
+		valueOf(policyStore.Change(t.Context(), func(p *policy.Policy) error {
 			p.Settings = map[string]map[string]string{"1": {"a": "b"}}
 			return nil
 		}))(t)
-		ledger.Close()
+		policyStore.Close()
 		next := valueOf(policy.Open(dir, policy.Options{Epoch: 3}))(t)
 		defer next.Close()
 		if len(next.Current().Settings) != 1 {
@@ -147,19 +147,19 @@ func TestSessionZeroOptions(t *testing.T) {
 		}
 		synctest.Test(t, func(t *testing.T) {
 			dir, network := valueOf(vfs.NewMem(0).OpenDir("."))(t), memnet.New()
-			ledger := valueOf(assignment.Open(dir, assignment.Options{Epoch: 1, Controller: 1}))(t)
-			defer ledger.Close()
+			assignments := valueOf(assignment.Open(dir, assignment.Options{Epoch: 1, Controller: 1}))(t)
+			defer assignments.Close()
 			policies := valueOf(policy.Open(dir, policy.Options{Epoch: 1}))(t)
 			defer policies.Close()
 			orders := topic("orders", 1)
 			orders.Partitions[0] = assignment.Partition{Assigned: assignment.NoBroker, Leader: assignment.NoBroker}
-			ledger.Tell(func(d *assignment.Draft) { d.Put(orders); d.SetPolicy(policies.Current().Version) })
-			c := &controller{node: 1, current: ledger.Current(), host: network.Host("10.0.0.1")}
+			assignments.Tell(func(d *assignment.Draft) { d.Put(orders); d.SetPolicy(policies.Current().Version) })
+			c := &controller{node: 1, current: assignments.Current(), host: network.Host("10.0.0.1")}
 			b := newBroker(t, network, c)
 			b.options.Hello.Peer = "" // nothing dials it
 			o := options{
-				ActiveController: office.Options{Node: 1, Ledger: ledger, DirectoryHeartbeats: func() []office.DirectoryHeartbeat { return nil }, GraceEnd: time.Now().Add(time.Hour)},
-				Server:           session.ServerOptions{ClusterID: "c", Current: ledger.Current, Controller: b.options.Controller, IsActive: func() bool { return true }},
+				ActiveController: office.Options{Node: 1, Assignments: assignments, DirectoryHeartbeats: func() []office.DirectoryHeartbeat { return nil }, GraceEnd: time.Now().Add(time.Hour)},
+				Server:           session.ServerOptions{ClusterID: "c", Current: assignments.Current, Controller: b.options.Controller, IsActive: func() bool { return true }},
 				Client:           b.options,
 			}
 			leaveOut(&o)
@@ -171,10 +171,10 @@ func TestSessionZeroOptions(t *testing.T) {
 			valueOf(operator.DescribeCluster(t.Context(), &controllerv1.DescribeClusterRequest{}))(t)
 
 			active, ended := office.New(o.ActiveController), make(chan error, 1)
-			defer c.server.Open(active, ledger.Current, policies.Current)()
+			defer c.server.Open(active, assignments.Current, policies.Current)()
 			go func() { ended <- runFor(t, 5*time.Second, active.Run) }()
 			err := errors.Join(runFor(t, 5*time.Second, session.NewClient(o.Client).Run), <-ended)
-			if isRefused(t, err, field, "ActiveController", "ActiveController.Ledger", "Client", "Client.Controller", "Client.Apply", "Client.Report") {
+			if isRefused(t, err, field, "ActiveController", "ActiveController.Assignments", "Client", "Client.Controller", "Client.Apply", "Client.Report") {
 				return
 			}
 			if seen := b.seen(); len(seen) == 0 || seen[len(seen)-1].Topics()[0].Partitions[0].Assigned != o.Client.Hello.Node {

@@ -30,9 +30,9 @@ func storeTopics(t *testing.T, data string, topics []*assignment.Topic) (partiti
 	cluster, err := disk.OpenDir("__cluster")
 	must.Succeed(t, err)
 	defer cluster.Close()
-	ledger, err := assignment.Open(cluster, assignment.Options{Import: func() ([]*assignment.Topic, error) { return topics, nil }})
+	assignments, err := assignment.Open(cluster, assignment.Options{Import: func() ([]*assignment.Topic, error) { return topics, nil }})
 	must.Succeed(t, err)
-	ledger.Close()
+	assignments.Close()
 	return partitions
 }
 

@@ -38,7 +38,7 @@ type memberController struct {
 type termController struct {
 	*office.Controller
 
-	ledger *assignment.Ledger
+	assignments *assignment.Store
 }
 
 func (a *memberController) Quorum() (office.Quorum, error) {
@@ -70,7 +70,7 @@ func (a *memberController) Remove(ctx context.Context, node int32) error {
 	if err := o.Assign(ctx, nil); err != nil {
 		return err
 	}
-	_, err := o.ledger.Change(ctx, func(*assignment.Draft) error { return nil })
+	_, err := o.assignments.Change(ctx, func(*assignment.Draft) error { return nil })
 	if errors.Is(err, assignment.ErrNotWritten) {
 		return nil // it is in effect, and is written once the volume has space
 	}

@@ -23,14 +23,14 @@ type fullVolumeBrokers struct {
 	control.Brokers
 
 	options  *Options
-	policies *policy.Ledger // set by Open
+	policies *policy.Store // set by Open
 }
 
 func (o *Options) withFullVolume(brokers control.Brokers) control.Brokers {
 	return &fullVolumeBrokers{Brokers: brokers, options: o}
 }
 
-func (b *fullVolumeBrokers) Prepare(ctx context.Context, assignments *assignment.Ledger) error {
+func (b *fullVolumeBrokers) Prepare(ctx context.Context, assignments *assignment.Store) error {
 	root := b.options.Stores.Cluster.Root()
 	if known := b.options.Policies; known.Known() {
 		if err := policy.StoreUnsaved(root, assignments.Current().Epoch, known.Current()); err != nil {
@@ -44,7 +44,7 @@ func (b *fullVolumeBrokers) Prepare(ctx context.Context, assignments *assignment
 	return b.Brokers.Prepare(ctx, assignments)
 }
 
-func (b *fullVolumeBrokers) Open(assignments *assignment.Ledger, policies *policy.Ledger, arrived func([]office.Led)) {
+func (b *fullVolumeBrokers) Open(assignments *assignment.Store, policies *policy.Store, arrived func([]office.Led)) {
 	b.policies = policies
 	b.Brokers.Open(assignments, policies, arrived)
 }

@@ -59,7 +59,7 @@ type clusterBrokers struct {
 	stopped chan struct{} // closed when the context of Run has ended
 
 	// Set by Open.
-	assignments      *assignment.Ledger
+	assignments      *assignment.Store
 	activeController *office.Controller
 	closeSessions    func()
 }
@@ -67,7 +67,7 @@ type clusterBrokers struct {
 func (b *clusterBrokers) Publish(a *assignment.Assignment) { b.self.placement.Apply(a) }
 
 // Prepare adds the coordinator's slots, and marks the directory as that of a cluster.
-func (b *clusterBrokers) Prepare(ctx context.Context, assignments *assignment.Ledger) error {
+func (b *clusterBrokers) Prepare(ctx context.Context, assignments *assignment.Store) error {
 	_, err := assignments.Change(ctx, func(d *assignment.Draft) error {
 		if len(d.Slots()) != b.slots {
 			unassigned := []assignment.Partition{{Assigned: assignment.NoBroker, Leader: assignment.NoBroker}}
@@ -83,7 +83,7 @@ func (b *clusterBrokers) Prepare(ctx context.Context, assignments *assignment.Le
 	return err
 }
 
-func (b *clusterBrokers) Open(assignments *assignment.Ledger, policies *policy.Ledger, arrived func([]office.Led)) {
+func (b *clusterBrokers) Open(assignments *assignment.Store, policies *policy.Store, arrived func([]office.Led)) {
 	o := b.self.options
 	var dead []int32
 	if b.elected.Replaced != election.NoNode {
@@ -91,7 +91,7 @@ func (b *clusterBrokers) Open(assignments *assignment.Ledger, policies *policy.L
 	}
 	b.assignments = assignments
 	b.activeController = office.New(office.Options{
-		Node: o.Config.BrokerID, Ledger: assignments, Check: b.CheckClaim, DirectoryHeartbeats: b.heartbeats, Dead: dead,
+		Node: o.Config.BrokerID, Assignments: assignments, Check: b.CheckClaim, DirectoryHeartbeats: b.heartbeats, Dead: dead,
 		GraceEnd: b.elected.GraceEnd, Refuses: b.self.peers.refuses, Arrived: arrived,
 		Sizes:   b.self.controller.ReportSizes,
 		MinLoad: o.Config.Balance.MinLoad, ReportOnly: b.reportOnly, Logger: o.Logger,

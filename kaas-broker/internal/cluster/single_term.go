@@ -91,9 +91,9 @@ func (b soleBroker) Publish(a *assignment.Assignment) { b.options.Follower.Apply
 
 func (b soleBroker) CheckClaim() error { return b.options.Stores.Claim.Check() }
 
-func (soleBroker) Prepare(context.Context, *assignment.Ledger) error { return nil }
+func (soleBroker) Prepare(context.Context, *assignment.Store) error { return nil }
 
-func (soleBroker) Open(*assignment.Ledger, *policy.Ledger, func([]office.Led)) {}
+func (soleBroker) Open(*assignment.Store, *policy.Store, func([]office.Led)) {}
 
 func (soleBroker) PeerClient() *http.Client { return nil }
 

@@ -1,4 +1,4 @@
-// Package claimed writes the ledgers' files under the controller's claim.
+// Package claimed writes the assignment and the policy under the controller's claim.
 package claimed
 
 import (

@@ -1,4 +1,4 @@
-// Package nospace writes the ledgers' files on a volume that may be full.
+// Package nospace writes the assignment and the policy on a volume that may be full.
 package nospace
 
 import (

@@ -20,10 +20,10 @@ type Brokers interface {
 	// CheckClaim follows each write of the assignment or the policy. An error ends the term.
 	CheckClaim() error
 	// Prepare adapts the inherited assignment before anything else uses it.
-	Prepare(context.Context, *assignment.Ledger) error
+	Prepare(context.Context, *assignment.Store) error
 	// Open lets the brokers join. arrived takes the partitions that they report on a new volume, and
 	// does not block. Close undoes it.
-	Open(assignments *assignment.Ledger, policies *policy.Ledger, arrived func([]office.Led))
+	Open(assignments *assignment.Store, policies *policy.Store, arrived func([]office.Led))
 	// ConfigureStore adds what the topic store has to ask of the brokers.
 	ConfigureStore(*metastore.Options)
 	// Mirrors is how mirrors reach the leaders and the group coordinators.

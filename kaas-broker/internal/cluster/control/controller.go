@@ -145,7 +145,7 @@ type policies struct {
 	controller *Controller
 }
 
-// Change implements api.Policies. Besides the errors of edit and of policy.Ledger it returns
+// Change implements api.Policies. Besides the errors of edit and of policy.Store it returns
 // metastore.ErrNoController.
 func (p policies) Change(ctx context.Context, edit func(next *policy.Policy) error) (*policy.Policy, error) {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)

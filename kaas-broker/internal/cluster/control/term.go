@@ -25,8 +25,8 @@ type Term struct {
 
 	controller  *Controller
 	brokers     Brokers
-	assignments *assignment.Ledger
-	policies    *policy.Ledger
+	assignments *assignment.Store
+	policies    *policy.Store
 	store       *metastore.Store
 	mirrors     *mirror.Manager
 	snapshots   *snapshot.Manager
@@ -39,7 +39,7 @@ type Term struct {
 // the cluster directory. Changes go to the term from then on. The caller must End or Close it.
 func (c *Controller) Begin(ctx context.Context, epoch storage.Epoch, brokers Brokers) (*Term, error) {
 	t := &Term{Options: c.options, controller: c, brokers: brokers, arrivals: make(arrivals, 1)}
-	if err := t.openLedgers(ctx, epoch); err != nil {
+	if err := t.openStores(ctx, epoch); err != nil {
 		return nil, t.Stores.ClusterDirError(err)
 	}
 	t.storeProtectionsAlone(ctx)
@@ -54,7 +54,7 @@ func (c *Controller) Begin(ctx context.Context, epoch storage.Epoch, brokers Bro
 	return t, nil
 }
 
-func (t *Term) openLedgers(ctx context.Context, epoch storage.Epoch) (err error) {
+func (t *Term) openStores(ctx context.Context, epoch storage.Epoch) (err error) {
 	root := t.Stores.Cluster.Root()
 	recorded := t.Stores.RecordedVersions(ctx)
 	t.assignments, err = assignment.Open(root, assignment.Options{
@@ -93,7 +93,7 @@ func (t *Term) publishPolicy(p *policy.Policy) {
 
 func (t *Term) storeOptions() metastore.Options {
 	o := metastore.Options{
-		Ledger:        t.assignments,
+		Assignments:   t.assignments,
 		Catalog:       t.Catalog,
 		Floor:         t.Stores.Cluster,
 		Volumes:       t.Stores.Volumes,
@@ -131,13 +131,13 @@ func (t *Term) resolveTopic(overrides map[string]string) (topicconfig.Effective,
 	return effective, err
 }
 
-// Run does the controller's work until ctx ends, a ledger fails or the brokers end the term. It
+// Run does the controller's work until ctx ends, a store fails or the brokers end the term. It
 // returns the reason, or nil.
 func (t *Term) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var work sync.WaitGroup
 	defer work.Wait()
-	work.Go(func() { cancel(t.store.Run(ctx)) }) // returns early when the assignment's ledger has ended
+	work.Go(func() { cancel(t.store.Run(ctx)) }) // returns early when the assignment store has ended
 	work.Go(func() {
 		select {
 		case <-t.policies.Done():
@@ -205,7 +205,7 @@ func (t *Term) Close() {
 // Assignment is the newest assignment of this term.
 func (t *Term) Assignment() *assignment.Assignment { return t.assignments.Current() }
 
-// Watch is assignment.Ledger.Watch.
+// Watch is assignment.Store.Watch.
 func (t *Term) Watch(ch chan<- struct{}) (stop func()) { return t.assignments.Watch(ch) }
 
 // Node is the broker that has this term.

@@ -28,7 +28,7 @@ const (
 var validName = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9._-]{0,252}$`)
 
 // Change sets keys of a mirror, as package adminapi defines them. The error is an
-// *adminapi.MirrorError, or one of the topic store or the ledgers.
+// *adminapi.MirrorError, or one of the stores of topics, assignment and policy.
 func (g *Manager) Change(ctx context.Context, name string, keys map[string]string, validateOnly bool) error {
 	action, err := actionOf(keys)
 	if err != nil {

@@ -29,7 +29,7 @@ type Options struct {
 	// ClusterID is what Kafka clients see as the id of this cluster.
 	ClusterID string
 	// Assignments must also change with each change of the policy.
-	Assignments  *assignment.Ledger
+	Assignments  *assignment.Store
 	Topics       *metastore.Store
 	Policy       func() *policy.Policy
 	ChangePolicy func(context.Context, func(next *policy.Policy) error) (*policy.Policy, error)

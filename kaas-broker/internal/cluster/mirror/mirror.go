@@ -104,7 +104,7 @@ func (m *mirror) exclusively(ctx context.Context, change func() error) error {
 
 // edit changes the definition.
 //
-// The change is one write of the policy, for which the ledger checks the controller's claim.
+// The change is one write of the policy, for which the policy store checks the controller's claim.
 func (m *mirror) edit(ctx context.Context, edit func(*policy.Mirror)) error {
 	return m.changePolicy(ctx, func(next *policy.Policy) error {
 		d, defined := next.Mirrors[m.name]

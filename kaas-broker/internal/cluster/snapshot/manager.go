@@ -31,8 +31,8 @@ import (
 type Options struct {
 	Config      *config.Config
 	Stores      *stores.Stores
-	Assignments *assignment.Ledger
-	Policies    *policy.Ledger
+	Assignments *assignment.Store
+	Policies    *policy.Store
 	Topics      *metastore.Store
 	Positions   positions.Client
 	DataPlane   *dataplane.Ref

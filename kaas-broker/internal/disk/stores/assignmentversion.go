@@ -74,7 +74,7 @@ func (s *Stores) ClaimForRepair(ctx context.Context) error {
 	return s.Claim.takeAbove(ctx, storage.Epoch(record.Epoch)+repairEpochs)
 }
 
-// RecordVersions stores the results of assignment.Ledger.Stored and policy.Ledger.Stored. A repair passes
+// RecordVersions stores the results of assignment.Store.Stored and policy.Store.Stored. A repair passes
 // no policy, and so accepts the present one.
 //
 // The file appears by a rename. A late write of a replaced controller does no harm, because its

@@ -287,7 +287,7 @@ func TestFirstReplicaLeads(t *testing.T) {
 	if grown := b.grow(growRequest(3, growTo("t", 4, []int32{nodeID}, []int32{third, second}))).Topics[0]; grown.ErrorCode != 0 {
 		t.Fatalf("grow: error %d, %s", grown.ErrorCode, text(grown.ErrorMessage))
 	}
-	row, known := b.ledger.Current().Topic(topic.TopicID)
+	row, known := b.assignments.Current().Topic(topic.TopicID)
 	if !known {
 		t.Fatal("the assignment does not have the topic")
 	}

@@ -180,7 +180,7 @@ func kafkaError(err error) *kerr.Error {
 	return kerr.UnknownServerError
 }
 
-// resigned is true for a ledger that was closed, as opposed to one that ended with a second error.
+// resigned is true for a store that was closed, as opposed to one that ended with a second error.
 func resigned(err error) bool {
 	for errors.Unwrap(err) != nil {
 		err = errors.Unwrap(err)

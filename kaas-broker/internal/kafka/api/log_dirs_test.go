@@ -59,7 +59,7 @@ func withVolumesOn(t *testing.T, files vfs.FS) (bulk *storage.Volume, use func(*
 // place changes the row of a partition as the controller does.
 func (b *bench) place(name string, partition int32, change func(*assignment.Partition)) {
 	b.t.Helper()
-	_, err := b.ledger.Change(context.Background(), func(d *assignment.Draft) error {
+	_, err := b.assignments.Change(context.Background(), func(d *assignment.Draft) error {
 		row, _ := d.Named(name)
 		next := row.Clone()
 		change(&next.Partitions[partition])

@@ -63,7 +63,7 @@ type bench struct {
 	transactions   api.Transactions
 	handlers       *api.Handlers
 	rows           map[int16]protocol.API
-	ledger         *assignment.Ledger
+	assignments    *assignment.Store
 	policies       policies
 }
 
@@ -155,11 +155,11 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 	resolve := func(overrides map[string]string) (topicconfig.Effective, error) {
 		return topicconfig.Resolve(s.config.Values, overrides)
 	}
-	ledger, err := assignment.Open(cluster.Root(), assignment.Options{Publish: catalog.NewFollower(b.catalog, resolve).Apply})
+	assignments, err := assignment.Open(cluster.Root(), assignment.Options{Publish: catalog.NewFollower(b.catalog, resolve).Apply})
 	must.Succeed(t, err)
-	b.ledger = ledger
+	b.assignments = assignments
 	b.topics = metastore.New(metastore.Options{
-		Ledger: ledger, Catalog: b.catalog, Floor: cluster, Volumes: pool, Resolve: resolve, Abandon: b.partitions.Abandon,
+		Assignments: assignments, Catalog: b.catalog, Floor: cluster, Volumes: pool, Resolve: resolve, Abandon: b.partitions.Abandon,
 		HasMirror: func(string) bool { return true },
 	})
 	ids := producerids.New(cluster)
@@ -177,7 +177,7 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 		cancel()
 		running.Wait()
 		_ = b.partitions.Shutdown(context.Background())
-		ledger.Close()
+		assignments.Close()
 		must.Succeed(t, errors.Join(b.engine.Close(), cluster.Close()))
 	})
 	if s.transactions != nil {

@@ -27,8 +27,8 @@ type Growth struct {
 // CreatePartitions adds partitions to the topics of one request. When it returns, the new
 // partitions of each topic without an error are durable and in the catalog. With validateOnly the
 // outcomes are what the topics would be. Errors are ErrUnknownTopic, ErrInvalidPartitions,
-// ErrPartitionLimit, ErrGuarded, ErrInvalidVolumeBinding, volumes.ErrOffline, one of the ledger's,
-// or a storage error.
+// ErrPartitionLimit, ErrGuarded, ErrInvalidVolumeBinding, volumes.ErrOffline, an error of the
+// assignment store, or a storage error.
 //
 // The partition count in the assignment is written last, and decides. A repeated call creates the
 // directories above that count again, or keeps them as they are.
@@ -37,7 +37,7 @@ func (s *Store) CreatePartitions(ctx context.Context, growths []Growth, validate
 	all := make([]Outcome, len(growths))
 	rows := make([]*assignment.Topic, len(growths)) // as they are before
 	volumes := make([][]string, len(growths))       // of the new partitions
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	_, err := s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error {
 		checks := s.checksOf(draft)
 		for i, g := range growths {
 			if row, found := draft.Named(g.Topic); found {
@@ -128,7 +128,7 @@ func (s *Store) makeGrown(ctx context.Context, growths []Growth, rows []*assignm
 	for n, err := range s.build(ctx, buildings) {
 		all[at[n]].Err = err
 	}
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	_, err := s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error {
 		for _, i := range at {
 			if all[i].Err == nil {
 				all[i].Err = s.putGrown(draft, rows[i].ID, growths[i], volumes[i])
@@ -184,7 +184,7 @@ type Alteration struct {
 // AlterConfigs changes the configurations of the topics of one request. Those without an error are
 // durable and in the catalog when it returns. With validateOnly the outcomes are what the topics
 // would be. Errors are ErrUnknownTopic, ErrInvalidConfig, ErrGuarded, that of Change, or one of the
-// ledger's.
+// assignment store's.
 //
 // All changes are one write of the assignment, which finds each topic by its id.
 func (s *Store) AlterConfigs(ctx context.Context, alterations []Alteration, validateOnly bool) []Outcome {

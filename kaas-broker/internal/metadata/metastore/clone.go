@@ -177,10 +177,11 @@ func (s *Store) cloned(draft *assignment.Draft, c *Clone) (*assignment.Topic, er
 	return row, nil
 }
 
-// HasRow reports whether the stored assignment has a topic in any state. Unlike Ledger.Current, it waits
-// for the writes under way, and fails after one whose outcome is unknown.
+// HasRow reports whether the stored assignment has a topic in any state. Unlike
+// assignment.Store.Current, it waits for the writes under way, and fails after one whose outcome is
+// unknown.
 func (s *Store) HasRow(ctx context.Context, id uuid.UUID) (bool, error) {
-	stored, err := s.options.Ledger.Change(ctx, func(*assignment.Draft) error { return nil })
+	stored, err := s.options.Assignments.Change(ctx, func(*assignment.Draft) error { return nil })
 	if err != nil {
 		return false, err
 	}

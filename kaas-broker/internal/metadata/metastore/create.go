@@ -35,9 +35,9 @@ type NewTopic struct {
 //
 // An error is about the name (ErrTopicExists, catalog.ErrInvalidName, catalog.ErrReservedName),
 // ErrInvalidPartitions, ErrPartitionLimit, ErrInvalidConfig (also ErrInvalidVolumeBinding),
-// ErrDataMissing, ErrDeclarationsUnread, volumes.ErrOffline, one of the ledger's, or a storage
-// error, after which the topic is deleted again. After assignment.ErrUncertain, Run finishes the
-// topics.
+// ErrDataMissing, ErrDeclarationsUnread, volumes.ErrOffline, an error of the assignment store, or a
+// storage error, after which the topic is deleted again. After assignment.ErrUncertain, Run
+// finishes the topics.
 //
 // It adds the topics to the assignment in the state "making", creates their directories, and then
 // makes them live. The next controller finishes a topic that is still in that state. A controller
@@ -137,7 +137,7 @@ func (s *Store) place(draft *assignment.Draft, row *assignment.Topic, from int32
 // which saw an error does not find the topic later. Once begun, it finishes even if ctx ends.
 func (s *Store) makeLive(ctx context.Context, rows []*assignment.Topic) map[uuid.UUID]error {
 	rows = slices.DeleteFunc(rows, func(row *assignment.Topic) bool {
-		_, written := s.options.Ledger.Current().Topic(row.ID) // not if an interrupted write has failed
+		_, written := s.options.Assignments.Current().Topic(row.ID) // not if an interrupted write has failed
 		return !written
 	})
 	if len(rows) == 0 {
@@ -148,7 +148,7 @@ func (s *Store) makeLive(ctx context.Context, rows []*assignment.Topic) map[uuid
 		defer s.builders.enter(row.ID)()
 	}
 	failed := s.makeDirectories(ctx, rows)
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	_, err := s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error {
 		for _, row := range rows {
 			now, found := draft.Topic(row.ID)
 			if !found || now.State != assignment.Making {

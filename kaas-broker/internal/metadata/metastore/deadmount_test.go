@@ -40,13 +40,13 @@ func TestTopicOnADeadMountIsNotTakenForDeleted(t *testing.T) {
 			defer p.run(t)()
 			synctest.Wait()
 			dead.Store(true)
-			row, _ := p.ledger.Current().Topic(topic.ID)
+			row, _ := p.assignments.Current().Topic(topic.ID)
 			if size, err := p.Size(t.Context(), row); err == nil {
 				t.Errorf("%v: the topic has %d bytes", errno, size)
 			}
 			must.Succeed(t, p.remove("t"))
 			time.Sleep(2 * time.Hour)
-			if row, still := p.ledger.Current().Topic(topic.ID); !still || !row.Cleared.IsZero() {
+			if row, still := p.assignments.Current().Topic(topic.ID); !still || !row.Cleared.IsZero() {
 				t.Errorf("%v: the deletion counts as finished", errno)
 			}
 			dead.Store(false)

@@ -36,7 +36,7 @@ import (
 // created next. The configuration and the remembered declaration then change in one write, to the
 // topic with the id that the name had.
 func (s *Store) Declare(ctx context.Context, topic string, d *assignment.Declaration, defaultPartitions int32) (*assignment.Topic, error) {
-	row, found := s.options.Ledger.Current().Named(topic)
+	row, found := s.options.Assignments.Current().Named(topic)
 	switch {
 	case !found && d.UID == "":
 		return nil, ErrUnknownTopic
@@ -110,7 +110,7 @@ func (s *Store) declareNew(ctx context.Context, topic string, d *assignment.Decl
 }
 
 func (s *Store) row(id uuid.UUID) (*assignment.Topic, error) {
-	if row, found := s.options.Ledger.Current().Topic(id); found {
+	if row, found := s.options.Assignments.Current().Topic(id); found {
 		return row, nil
 	}
 	return nil, ErrUnknownTopic

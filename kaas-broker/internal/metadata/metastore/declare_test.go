@@ -88,7 +88,7 @@ func TestRowOfADeletedTopicOutlivesItsDeclaration(t *testing.T) {
 	row, err := p.Declare(t.Context(), "orders", declaration(1, nil), 1)
 	must.Succeed(t, err)
 	must.Succeed(t, p.remove("orders"))
-	if left, found := p.ledger.Current().Topic(row.ID); !found || left.Declared == nil {
+	if left, found := p.assignments.Current().Topic(row.ID); !found || left.Declared == nil {
 		t.Fatalf("row of the deleted topic: %+v", left)
 	}
 	if _, err := p.Declare(t.Context(), "orders", declaration(1, nil), 1); !errors.Is(err, metastore.ErrUnknownTopic) {
@@ -100,7 +100,7 @@ func TestRowOfADeletedTopicOutlivesItsDeclaration(t *testing.T) {
 		t.Errorf("its declaration takes a namesake: %v", err)
 	}
 	must.Succeed(t, p.Undeclare(t.Context(), row.ID))
-	if left, _ := p.ledger.Current().Topic(row.ID); left.Declared != nil {
+	if left, _ := p.assignments.Current().Topic(row.ID); left.Declared != nil {
 		t.Error("it still names its declaration")
 	}
 }

@@ -14,7 +14,7 @@ import (
 // meant. Those without an error are out of the catalog when it returns, and their names are free;
 // Run removes their directories. They are soft-deleted first, as by Keep, for the longer of
 // Options.SoftDelete and their guard's KeepFor. Errors are ErrUnknownTopic, ErrGuarded, or one of the
-// ledger's.
+// assignment store's.
 //
 // All deletions are one write of the assignment. The topic records the request, so any controller
 // finishes the deletion, and an id in the state "deleting" never comes back.
@@ -24,7 +24,7 @@ func (s *Store) DeleteTopics(ctx context.Context, ids []uuid.UUID) []error {
 
 // CheckDeletion returns the error that DeleteTopics would have for a topic.
 func (s *Store) CheckDeletion(_ context.Context, id uuid.UUID) error {
-	row, found := s.options.Ledger.Current().Topic(id)
+	row, found := s.options.Assignments.Current().Topic(id)
 	if !found || row.State != assignment.Live {
 		return ErrUnknownTopic
 	}

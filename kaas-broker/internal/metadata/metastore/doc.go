@@ -20,7 +20,8 @@
 //
 // A change that has begun is finished, even if its caller stops waiting.
 //
-// All topics of one request are one change of the assignment. A Store lives as long as its ledger:
-// when a write has failed the stored list of topics is unknown, so the controller's epoch ends, and
-// the next one reads what is on the disk. All methods may be called concurrently.
+// All topics of one request are one change of the assignment. A Store lives as long as its
+// assignment store: when a write has failed the stored list of topics is unknown, so the
+// controller's epoch ends, and the next one reads what is on the disk. All methods may be called
+// concurrently.
 package metastore

@@ -9,7 +9,7 @@ import (
 )
 
 // What a caller branches on, besides catalog.ErrInvalidName, catalog.ErrReservedName and the errors
-// of the ledger (assignment.ErrNotBegun, assignment.ErrUncertain, assignment.ErrEnded).
+// of the assignment store (assignment.ErrNotBegun, assignment.ErrUncertain, assignment.ErrEnded).
 var (
 	// ErrTopicExists: there is a topic of that name (TOPIC_ALREADY_EXISTS).
 	ErrTopicExists = errors.New("topic already exists")

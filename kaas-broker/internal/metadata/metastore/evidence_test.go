@@ -42,7 +42,7 @@ func TestNameIsNotReusedWhileALeaderCannotBeFenced(t *testing.T) {
 				onDefault := map[string]string{"kaas.volumes": "default"}
 				former, err := p.create("t", 1, onDefault)
 				must.Succeed(t, err)
-				_, err = p.ledger.Change(t.Context(), func(draft *assignment.Draft) error {
+				_, err = p.assignments.Change(t.Context(), func(draft *assignment.Draft) error {
 					row, _ := draft.Topic(former.ID)
 					next := row.Clone()
 					next.Partitions[0] = c.partition
@@ -98,7 +98,7 @@ func TestVolumeThatIsBrieflyFullPurgesNothing(t *testing.T) {
 		}
 		kept := func() (count int) {
 			for _, id := range ids {
-				if row, _ := p.ledger.Current().Topic(id); row.State == assignment.Kept {
+				if row, _ := p.assignments.Current().Topic(id); row.State == assignment.Kept {
 					count++
 				}
 			}
@@ -131,7 +131,7 @@ func TestDirectoryWithoutARowStays(t *testing.T) {
 		p := startPooled(t)
 		unlisted, err := p.create("t", 2, nil)
 		must.Succeed(t, err)
-		_, err = p.ledger.Change(t.Context(), func(draft *assignment.Draft) error {
+		_, err = p.assignments.Change(t.Context(), func(draft *assignment.Draft) error {
 			draft.Remove(unlisted.ID)
 			return nil
 		})

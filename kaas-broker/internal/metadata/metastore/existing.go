@@ -27,9 +27,9 @@ func (s *Store) confirmExisting(ctx context.Context, topics []NewTopic, all []Ou
 // awaitFinished reports whether the topic of this name has left the state "making" before ctx ends.
 func (s *Store) awaitFinished(ctx context.Context, name string) bool {
 	changed := make(chan struct{}, 1)
-	defer s.options.Ledger.Watch(changed)()
+	defer s.options.Assignments.Watch(changed)()
 	for {
-		if row, found := s.options.Ledger.Current().Named(name); !found || row.State != assignment.Making {
+		if row, found := s.options.Assignments.Current().Named(name); !found || row.State != assignment.Making {
 			return true
 		}
 		select {

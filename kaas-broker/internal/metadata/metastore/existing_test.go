@@ -16,7 +16,7 @@ import (
 func TestTopicExistsOnlyWhenItIsFinished(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := start(t, vfs.NewMem(64<<20))
-		_, err := p.ledger.Change(t.Context(), func(d *assignment.Draft) error {
+		_, err := p.assignments.Change(t.Context(), func(d *assignment.Draft) error {
 			d.Put(&assignment.Topic{Name: "t", ID: uuid.New(), State: assignment.Making, Partitions: make([]assignment.Partition, 1)})
 			return nil
 		})

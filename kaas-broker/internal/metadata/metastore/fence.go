@@ -31,7 +31,7 @@ func (s *Store) fenceDeleted(ctx context.Context, successors ...topicdir.Topic) 
 		successorOf[t.Name] = i
 	}
 	var deleted []*assignment.Topic
-	for _, t := range s.options.Ledger.Current().Topics() {
+	for _, t := range s.options.Assignments.Current().Topics() {
 		i, reused := successorOf[t.Name]
 		if !reused || t.ID == successors[i].ID || !isDeleted(t) || !t.Cleared.IsZero() {
 			continue
@@ -93,5 +93,5 @@ func (s *Store) allApplied(ctx context.Context) error {
 	if s.options.AllApplied == nil {
 		return nil
 	}
-	return s.options.AllApplied(ctx, s.options.Ledger.Current().Version)
+	return s.options.AllApplied(ctx, s.options.Assignments.Current().Version)
 }

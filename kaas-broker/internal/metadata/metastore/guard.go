@@ -12,12 +12,12 @@ import (
 )
 
 // SetGuard says what clients may not do to a live topic. Errors are ErrUnknownTopic, or one of the
-// ledger's.
+// assignment store's.
 //
 // The change is one write of the assignment.
 func (s *Store) SetGuard(ctx context.Context, id uuid.UUID, guard assignment.Guard) error {
 	var refused error
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	_, err := s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error {
 		refused = nil
 		switch row, found := draft.Topic(id); {
 		case !found || row.State != assignment.Live:

@@ -48,7 +48,7 @@ func TestTopicsOfAnEarlierVersionAreImported(t *testing.T) {
 		t.Errorf("%+v", topic)
 	}
 	p.leadAll(t, topic)
-	if row, _ := p.ledger.Current().Topic(gone.ID); row == nil || row.State != assignment.Deleting {
+	if row, _ := p.assignments.Current().Topic(gone.ID); row == nil || row.State != assignment.Deleting {
 		t.Errorf("a deletion that was decided: %+v", row)
 	}
 	must.Succeed(t, metastore.RemoveImported(cluster.Root()))
@@ -64,7 +64,7 @@ func TestTopicsWithoutAnAssignmentAreNotForgotten(t *testing.T) {
 	p := start(t, files)
 	made, err := p.create("orders", 1, nil)
 	must.Succeed(t, err)
-	p.ledger.Close()
+	p.assignments.Close()
 	entries, err := p.cluster.Root().List()
 	must.Succeed(t, err)
 	var name string

@@ -17,16 +17,16 @@ type interrupted struct {
 	steps []func(context.Context)
 }
 
-// change is Ledger.Change for an edit that leaves work to Run.
+// change is assignment.Store.Change for an edit that leaves work to Run.
 func (s *Store) change(ctx context.Context, edit func(*assignment.Draft) error) error {
 	return s.changeOrResume(ctx, edit, func(context.Context) { s.notify() })
 }
 
-// changeOrResume is Ledger.Change for an edit after which the caller has more to do. If the error
-// is assignment.ErrUncertain, Run calls resume instead, once the edit is durable, or could not be
-// written.
+// changeOrResume is assignment.Store.Change for an edit after which the caller has more to do. If
+// the error is assignment.ErrUncertain, Run calls resume instead, once the edit is durable, or
+// could not be written.
 func (s *Store) changeOrResume(ctx context.Context, edit func(*assignment.Draft) error, resume func(context.Context)) error {
-	_, err := s.options.Ledger.Change(ctx, edit)
+	_, err := s.options.Assignments.Change(ctx, edit)
 	if errors.Is(err, assignment.ErrUncertain) {
 		s.interrupted.add(resume)
 	}
@@ -51,8 +51,8 @@ func (i *interrupted) take() []func(context.Context) {
 	return steps
 }
 
-// resumeInterrupted runs until ctx or the ledger ends; the next controller finishes what is left.
-// It has its own goroutine, because removing a deleted topic's files can take long.
+// resumeInterrupted runs until ctx or the assignment store ends; the next controller finishes what
+// is left. It has its own goroutine, because removing a deleted topic's files can take long.
 func (s *Store) resumeInterrupted(ctx context.Context) {
 	for {
 		select {
@@ -61,8 +61,8 @@ func (s *Store) resumeInterrupted(ctx context.Context) {
 		case <-s.interrupted.wake:
 		}
 		steps := s.interrupted.take()
-		// The ledger writes in order: an empty change returns after those that were under way.
-		_, err := s.options.Ledger.Change(ctx, func(*assignment.Draft) error { return nil })
+		// The assignment store writes in order: an empty change returns after those that were under way.
+		_, err := s.options.Assignments.Change(ctx, func(*assignment.Draft) error { return nil })
 		if err != nil && !errors.Is(err, assignment.ErrNotWritten) {
 			return
 		}

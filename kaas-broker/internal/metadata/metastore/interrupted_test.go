@@ -49,7 +49,7 @@ func TestCallerLeavesDuringChange(t *testing.T) {
 					synctest.Wait()
 
 					more = leaveBefore(t, f, operation, func(ctx context.Context) { _ = test.change(ctx, p, topic.ID) })
-					for _, row := range p.ledger.Current().Topics() {
+					for _, row := range p.assignments.Current().Topics() {
 						if row.State == assignment.Making || row.State == assignment.Deleting && row.Cleared.IsZero() {
 							t.Fatalf("operation %d: topic %s is still %s", operation, row.Name, row.State)
 						}

@@ -22,7 +22,7 @@ const (
 
 // Keep takes a topic out of service, as if it were deleted, and keeps its data for a while, in
 // which Restore brings it back. The time counts while a controller runs: a cluster that was off for
-// a week has lost nothing. Errors are ErrUnknownTopic, or one of the ledger's.
+// a week has lost nothing. Errors are ErrUnknownTopic, or an error of the assignment store.
 //
 // The change is one write of the assignment, and a repeated call keeps the time of the first. The
 // name is free at once: the directories of a namesake carry another id, and epochs above those of
@@ -181,7 +181,7 @@ func (s *Store) expireSoftDeleted(ctx context.Context, a *assignment.Assignment,
 	if !due && early == nil {
 		return next
 	}
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	_, err := s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error {
 		for id, c := range countdowns {
 			t, found := draft.Topic(id)
 			if !found || t.State != assignment.Kept {

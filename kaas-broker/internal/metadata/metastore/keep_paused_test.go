@@ -31,7 +31,7 @@ func TestDeletionOfAPausedTopicExpires(t *testing.T) {
 				if row, err := p.Restore(t.Context(), restored); err != nil || !topicconfig.IsCleanupPaused(row.Config) {
 					t.Errorf("the restored topic is %+v: %v", row, err)
 				}
-				_, err := p.ledger.Change(t.Context(), func(draft *assignment.Draft) error {
+				_, err := p.assignments.Change(t.Context(), func(draft *assignment.Draft) error {
 					row, _ := draft.Topic(repaired)
 					row = row.Clone()
 					row.State, row.KeepFor = assignment.Kept, time.Minute

@@ -21,11 +21,11 @@ func TestSoftDeletedTopicHasItsWholeTime(t *testing.T) {
 		time.Sleep(50 * time.Minute)
 		must.Succeed(t, p.Keep(t.Context(), made.ID, 30*time.Minute))
 		time.Sleep(25 * time.Minute)
-		if row, found := p.ledger.Current().Topic(made.ID); !found || row.State != assignment.Kept {
+		if row, found := p.assignments.Current().Topic(made.ID); !found || row.State != assignment.Kept {
 			t.Fatalf("after 25 of 30 minutes: %+v", row)
 		}
 		time.Sleep(10 * time.Minute)
-		if row, found := p.ledger.Current().Topic(made.ID); found && row.State == assignment.Kept {
+		if row, found := p.assignments.Current().Topic(made.ID); found && row.State == assignment.Kept {
 			t.Errorf("after 35 of 30 minutes: %+v", row)
 		}
 	})
@@ -43,18 +43,18 @@ func TestSoftDeletedTopicGoesWhenItsTimeHasPassed(t *testing.T) {
 		stop := first.run(t)
 		time.Sleep(20 * time.Hour)
 		stop()
-		first.ledger.Close()
+		first.assignments.Close()
 		time.Sleep(7 * 24 * time.Hour)
 
 		second := start(t, files)
 		defer second.run(t)()
 		time.Sleep(3 * time.Hour)
-		if row, found := second.ledger.Current().Topic(made.ID); !found || row.State != assignment.Kept {
+		if row, found := second.assignments.Current().Topic(made.ID); !found || row.State != assignment.Kept {
 			t.Fatalf("after 23 of 24 hours: %+v", row)
 		}
 		time.Sleep(90 * time.Minute)
 		synctest.Wait()
-		if row, found := second.ledger.Current().Topic(made.ID); found && row.State == assignment.Kept {
+		if row, found := second.assignments.Current().Topic(made.ID); found && row.State == assignment.Kept {
 			t.Errorf("after more than 24 hours: %+v", row)
 		}
 	})
@@ -87,7 +87,7 @@ func TestSoftDeletedTopicGoesWhenTheVolumeIsFull(t *testing.T) {
 		must.Succeed(t, p.Keep(t.Context(), older.ID, 23*time.Hour))
 		tiered, err := p.create("tiered", 1, nil)
 		must.Succeed(t, err)
-		_, err = p.ledger.Change(t.Context(), func(draft *assignment.Draft) error {
+		_, err = p.assignments.Change(t.Context(), func(draft *assignment.Draft) error {
 			row, _ := draft.Topic(tiered.ID)
 			row = row.Clone()
 			row.State, row.KeepFor, row.Config = assignment.Kept, 22*time.Hour, map[string]string{"remote.storage.enable": "true"}
@@ -99,7 +99,7 @@ func TestSoftDeletedTopicGoesWhenTheVolumeIsFull(t *testing.T) {
 		time.Sleep(time.Hour)
 		stop()
 		isSoftDeleted := func(topic *catalog.Topic) bool {
-			row, found := p.ledger.Current().Topic(topic.ID)
+			row, found := p.assignments.Current().Topic(topic.ID)
 			return found && row.State == assignment.Kept
 		}
 		if !isSoftDeleted(older) || !isSoftDeleted(later) {
@@ -107,7 +107,7 @@ func TestSoftDeletedTopicGoesWhenTheVolumeIsFull(t *testing.T) {
 		}
 
 		files.isFull = func() bool { // until the older topic's files are gone
-			row, found := p.ledger.Current().Topic(older.ID)
+			row, found := p.assignments.Current().Topic(older.ID)
 			return found && row.Cleared.IsZero()
 		}
 		defer p.run(t)()
@@ -140,7 +140,7 @@ func TestRestartsDoNotKeepASoftDeletedTopic(t *testing.T) {
 					time.Sleep(c.term)
 					left, _ := p.SoftDeleted()
 					stop()
-					p.ledger.Close()
+					p.assignments.Close()
 					if len(left) == 0 && served >= c.keep {
 						return
 					} else if len(left) == 0 || served > 2*c.keep {
@@ -160,14 +160,14 @@ func TestTimeLeftIsExactWithFewWrites(t *testing.T) {
 		made, err := p.create("orders", 1, nil)
 		must.Succeed(t, err)
 		must.Succeed(t, p.Keep(t.Context(), made.ID, time.Hour))
-		before := p.ledger.Current().Generation
+		before := p.assignments.Current().Generation
 		for want := int64(3600 - 7); want > 0; want -= 7 {
 			time.Sleep(7 * time.Second)
 			if left, _ := p.SoftDeleted(); len(left) != 1 || left[0].SecondsLeft != want {
 				t.Fatalf("want %d seconds left, got %+v", want, left)
 			}
 		}
-		if writes := p.ledger.Current().Generation - before; writes > 60 {
+		if writes := p.assignments.Current().Generation - before; writes > 60 {
 			t.Errorf("the assignment was written %d times", writes)
 		}
 	})

@@ -36,7 +36,7 @@ func TestTopicLimits(t *testing.T) {
 	must.Succeed(t, errors.Join(p.grow("shop.old", 2), p.set("shop.old", "kaas.volumes", "premium,bulk"), create("other", 9, premium)))
 
 	clone := func(source string, volumes ...string) error {
-		row, _ := p.ledger.Current().Named(source)
+		row, _ := p.assignments.Current().Named(source)
 		return p.CheckClone(ctx, metastore.NewClone{Name: "shop.clone", Source: row, Volumes: volumes})
 	}
 	_, restored := p.Restore(ctx, deleted)

@@ -84,7 +84,7 @@ func (s *Store) CreateMirrored(ctx context.Context, mirror string, topics []Mirr
 	all := make([]Outcome, len(topics))
 	for i, id := range ids {
 		all[i].Err = cmp.Or(errs[i], failed[id])
-		if row, found := s.options.Ledger.Current().Topic(id); all[i].Err == nil && found && row.State == assignment.Making {
+		if row, found := s.options.Assignments.Current().Topic(id); all[i].Err == nil && found && row.State == assignment.Making {
 			all[i].Err = fmt.Errorf("%w: an earlier resync of %s is not finished", assignment.ErrUncertain, row.Name)
 		}
 	}

@@ -20,11 +20,12 @@ import (
 const maxListedTopics = 10
 
 // SetMirrorState moves topics of a mirror to a state: all of them, or after an error none. Errors
-// are ErrUnknownTopic, ErrNotMirrored, also for leaving the state Promoted, or one of the ledger's.
+// are ErrUnknownTopic, ErrNotMirrored, also for leaving the state Promoted, or an error of the
+// assignment store.
 //
 // The change is one write of the assignment.
 func (s *Store) SetMirrorState(ctx context.Context, mirror string, ids []uuid.UUID, to assignment.MirrorState) error {
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	_, err := s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error {
 		for _, id := range ids {
 			switch row, found := draft.Topic(id); {
 			case !found || !row.HoldsName():
@@ -57,7 +58,7 @@ func (s *Store) SetMirrorState(ctx context.Context, mirror string, ids []uuid.UU
 //
 // The change is one write of the assignment. A promoted manifest never follows again.
 func (s *Store) ForgetMirror(ctx context.Context, mirror string) error {
-	rows := slices.DeleteFunc(slices.Clone(s.options.Ledger.Current().Topics()), func(t *assignment.Topic) bool {
+	rows := slices.DeleteFunc(slices.Clone(s.options.Assignments.Current().Topics()), func(t *assignment.Topic) bool {
 		return t.Mirror.Name != mirror || !t.HoldsName()
 	})
 	if err := checkNoneFollows(rows); err != nil {
@@ -68,7 +69,7 @@ func (s *Store) ForgetMirror(ctx context.Context, mirror string) error {
 	if err := cmp.Or(errs...); err != nil {
 		return err
 	}
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	_, err := s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error {
 		unlink(draft, rows)
 		for _, t := range draft.Topics() {
 			switch {
@@ -147,7 +148,7 @@ func (s *Store) unlinkRestored(ctx context.Context, rows []*assignment.Topic) {
 	if len(rows) == 0 {
 		return
 	}
-	_, _ = s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	_, _ = s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error {
 		unlink(draft, rows)
 		return nil
 	})

@@ -83,13 +83,13 @@ func TestMirrorTopicFollowsItsSource(t *testing.T) {
 		p.promotePartition(t, topic, partition)
 	}
 
-	before := p.ledger.Current()
+	before := p.assignments.Current()
 	must.Succeed(t, p.update(t, source))
 	source.Partitions, source.SourceID = 3, uuid.UUID{2}
 	expectRefusal(t, p.update(t, source), metastore.ErrNotMirrored, "orders")
 	expectRefusal(t, p.follow(t, source), metastore.ErrTopicExists, "orders")
 	expectRefusal(t, p.CreateMirrored(t.Context(), "gone", []metastore.MirrorTopic{sourceTopic("bills")})[0].Err, metastore.ErrNotMirrored, "gone")
-	if p.ledger.Current() != before {
+	if p.assignments.Current() != before {
 		t.Error("a repeat or a refusal changed the assignment")
 	}
 }
@@ -184,11 +184,11 @@ func TestPromotionIsAtomicAndFinal(t *testing.T) {
 	if state := p.topic(t, "orders").Mirror.State; state != assignment.Promoting {
 		t.Errorf("after refused promotions orders is %s", state)
 	}
-	before := p.ledger.Current().Generation
+	before := p.assignments.Current().Generation
 	for range 2 {
 		must.Succeed(t, p.SetMirrorState(t.Context(), mirror, ids, assignment.Promoted))
 	}
-	if changes := p.ledger.Current().Generation - before; changes != 1 || p.topic(t, "bills").Mirror.Follows() {
+	if changes := p.assignments.Current().Generation - before; changes != 1 || p.topic(t, "bills").Mirror.Follows() {
 		t.Errorf("after %d changes bills is %+v", changes, p.topic(t, "bills").Mirror)
 	}
 	expectRefusal(t, p.SetMirrorState(t.Context(), mirror, ids, assignment.Following), metastore.ErrNotMirrored, "orders is promoted")
@@ -211,7 +211,7 @@ func TestResyncReplacesATopicOnce(t *testing.T) {
 	for range 2 {
 		must.Succeed(t, p.follow(t, source))
 	}
-	a := p.ledger.Current()
+	a := p.assignments.Current()
 	if softDeleted, _ := a.Topic(old.ID); len(a.Topics()) != 2 || softDeleted.State != assignment.Kept || softDeleted.KeepFor != 7*24*time.Hour || softDeleted.Declared != nil {
 		t.Errorf("of %d topics, the replaced one is %+v", len(a.Topics()), softDeleted)
 	}
@@ -254,7 +254,7 @@ func TestTopicsNameTheirMirrorWhileAManifestFollows(t *testing.T) {
 			t.Helper()
 			time.Sleep(time.Minute)
 			var linked []string
-			for _, row := range p.ledger.Current().Topics() {
+			for _, row := range p.assignments.Current().Topics() {
 				if row.Mirror != (assignment.Mirror{}) {
 					linked = append(linked, row.Name+" "+string(row.Mirror.State))
 				}

@@ -51,7 +51,7 @@ func (s *Store) awaitNamesake(ctx context.Context, name string) *assignment.Assi
 	ctx, cancel := context.WithTimeout(ctx, unfinishedTimeout)
 	defer cancel()
 	s.awaitFinished(ctx, name)
-	return s.options.Ledger.Current()
+	return s.options.Assignments.Current()
 }
 
 // emptyNamesake returns the topic that has the name, or nil. The error wraps ErrTopicExists unless
@@ -156,7 +156,7 @@ func (s *Store) putInService(ctx context.Context, r returning) error {
 			return err
 		}
 	}
-	r.beforeFence = s.options.Ledger.Current()
+	r.beforeFence = s.options.Assignments.Current()
 	if err := s.fenceDeleted(ctx, topicdir.Topic{Name: r.name, ID: r.id})[0]; err != nil {
 		return err
 	}
@@ -238,7 +238,7 @@ func (s *Store) resume(ctx context.Context, id uuid.UUID) {
 }
 
 func (s *Store) changeState(ctx context.Context, id uuid.UUID, from, to assignment.TopicState) (*assignment.Assignment, error) {
-	return s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	return s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error {
 		row, found := draft.Topic(id)
 		if !found || row.State != from {
 			return errNameChanged

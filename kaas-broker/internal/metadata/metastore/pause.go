@@ -10,9 +10,9 @@ import (
 )
 
 // PauseCleanup turns the retention and compaction of topics off, with one write of the assignment.
-// Errors are ErrUnknownTopic, or one of the ledger's.
+// Errors are ErrUnknownTopic, or an error of the assignment store.
 func (s *Store) PauseCleanup(ctx context.Context, ids []uuid.UUID) error {
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	_, err := s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error {
 		for _, id := range ids {
 			row, found := draft.Topic(id)
 			if !found || !row.HoldsName() {

@@ -19,7 +19,7 @@ func (a *Access) Placements() (all []adminapi.Placement, known bool) {
 // Placements lists the topics whose records must be kept, with their volumes. known is always true.
 func (s *Store) Placements() (all []adminapi.Placement, known bool) {
 	all = []adminapi.Placement{}
-	for _, t := range s.options.Ledger.Current().Topics() {
+	for _, t := range s.options.Assignments.Current().Topics() {
 		if t.State == assignment.Deleting {
 			continue
 		}

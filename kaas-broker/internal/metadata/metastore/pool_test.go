@@ -118,7 +118,7 @@ func TestPartitionsAreSpreadOverVolumes(t *testing.T) {
 	must.Succeed(t, p.grow("bound", 6))
 	expect(t, "grown", p.homes(t, bound), map[string]int{"premium": 3, "bulk": 3})
 
-	row, _ := p.ledger.Current().Topic(free.ID)
+	row, _ := p.assignments.Current().Topic(free.ID)
 	if row.Partitions[0].Volume != "" {
 		t.Errorf("the default volume is written as %q", row.Partitions[0].Volume)
 	}
@@ -203,13 +203,13 @@ func TestOfflineVolumeBlocksNoRequest(t *testing.T) {
 		}
 		time.Sleep(2 * time.Hour)
 		synctest.Wait()
-		if row, found := p.ledger.Current().Topic(former.ID); !found || !row.Cleared.IsZero() || forgotten != 1 {
+		if row, found := p.assignments.Current().Topic(former.ID); !found || !row.Cleared.IsZero() || forgotten != 1 {
 			t.Errorf("the row of a topic that is not gone: %+v; forgotten %d times", row, forgotten)
 		}
 		p.isBack("bulk")
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		if row, _ := p.ledger.Current().Topic(former.ID); p.hasTopic(t, "bulk", "t") || row.Cleared.IsZero() {
+		if row, _ := p.assignments.Current().Topic(former.ID); p.hasTopic(t, "bulk", "t") || row.Cleared.IsZero() {
 			t.Errorf("the volume is back, and the topic is there: %+v", row)
 		}
 	})
@@ -227,7 +227,7 @@ func TestDeletionWithoutTheVolume(t *testing.T) {
 		defer p.run(t)()
 		topic, err := p.create("t", 1, nil)
 		must.Succeed(t, err)
-		_, err = p.ledger.Change(t.Context(), func(draft *assignment.Draft) error {
+		_, err = p.assignments.Change(t.Context(), func(draft *assignment.Draft) error {
 			row, _ := draft.Topic(topic.ID)
 			next := row.Clone()
 			next.Partitions[0].Volume = "gone"
@@ -240,7 +240,7 @@ func TestDeletionWithoutTheVolume(t *testing.T) {
 			known.Store(exists)
 			time.Sleep(time.Minute)
 			synctest.Wait()
-			if row, found := p.ledger.Current().Topic(topic.ID); !found || row.Cleared.IsZero() != exists {
+			if row, found := p.assignments.Current().Topic(topic.ID); !found || row.Cleared.IsZero() != exists {
 				t.Errorf("exists %v: %+v", exists, row)
 			}
 		}
@@ -261,7 +261,7 @@ func TestRowsAreClearedOnceMore(t *testing.T) {
 		must.Succeed(t, dir.Close())
 		time.Sleep(3 * time.Hour)
 		synctest.Wait()
-		if _, found := p.ledger.Current().Topic(topic.ID); found || p.hasTopic(t, "premium", "t") {
+		if _, found := p.assignments.Current().Topic(topic.ID); found || p.hasTopic(t, "premium", "t") {
 			t.Errorf("row %v, directory %v", found, p.hasTopic(t, "premium", "t"))
 		}
 	})
@@ -293,7 +293,7 @@ func TestVolumeThatHangsBlocksNoRequest(t *testing.T) {
 		p.setOffline("premium")
 		time.Sleep(5 * time.Second)
 		synctest.Wait()
-		a := p.ledger.Current()
+		a := p.assignments.Current()
 		if row, _ := a.Topic(fast.ID); row.Cleared.IsZero() {
 			t.Error("a topic on another volume is not cleared away")
 		}
@@ -341,7 +341,7 @@ func TestOfflineVolumeCostsNothing(t *testing.T) {
 		p.isBack("bulk")
 		time.Sleep(2 * time.Hour)
 		synctest.Wait()
-		if _, found := p.ledger.Current().Topic(deleted.ID); found {
+		if _, found := p.assignments.Current().Topic(deleted.ID); found {
 			t.Error("the volume is back, and the deleted topic is not forgotten")
 		}
 	})
@@ -358,7 +358,7 @@ func TestTargetsAndArrivals(t *testing.T) {
 		}
 	}
 	partition := func(i int) assignment.Partition {
-		row, _ := p.ledger.Current().Topic(topic.ID)
+		row, _ := p.assignments.Current().Topic(topic.ID)
 		return row.Partitions[i]
 	}
 	set(0, "old", metastore.ErrCordoned)
@@ -404,7 +404,7 @@ func TestSoftDeletedTopicGoesWhenItsVolumeIsFull(t *testing.T) {
 		time.Sleep(time.Minute)
 		states := []assignment.TopicState{}
 		for _, topic := range softDeleted {
-			row, _ := p.ledger.Current().Topic(topic.ID)
+			row, _ := p.assignments.Current().Topic(topic.ID)
 			states = append(states, row.State)
 		}
 		if !slices.Equal(states, []assignment.TopicState{assignment.Kept, assignment.Deleting}) {
@@ -418,7 +418,7 @@ func TestSizeAndPartitionsOutside(t *testing.T) {
 	topic, err := p.create("t", 4, nil)
 	must.Succeed(t, err)
 	must.Succeed(t, p.set("t", "kaas.volumes", "bulk"))
-	row, _ := p.ledger.Current().Topic(topic.ID)
+	row, _ := p.assignments.Current().Topic(topic.ID)
 	if n := p.Outside(row); n != 2 {
 		t.Errorf("%d partitions are outside, want the 2 on the default volume", n)
 	}

@@ -43,7 +43,7 @@ func TestRowStaysUntilItsObjectsArePurged(t *testing.T) {
 			for len(calls) > 0 {
 				got = append(got, <-calls)
 			}
-			if _, row := p.ledger.Current().Topic(ids["deleted"]); row != wantRow || !slices.Equal(got, want) {
+			if _, row := p.assignments.Current().Topic(ids["deleted"]); row != wantRow || !slices.Equal(got, want) {
 				t.Fatalf("row: %t, purges: %v; want %t, %v", row, got, wantRow, want)
 			}
 		}
@@ -54,7 +54,7 @@ func TestRowStaysUntilItsObjectsArePurged(t *testing.T) {
 
 		must.Succeed(t, p.remove("later"))
 		expectAfter(time.Minute, true)
-		if row, _ := p.ledger.Current().Topic(ids["later"]); row.Cleared.IsZero() {
+		if row, _ := p.assignments.Current().Topic(ids["later"]); row.Cleared.IsZero() {
 			t.Error("a purge that hangs delays the removal of directories")
 		}
 		results <- errors.New("the store is down")
@@ -105,7 +105,7 @@ func TestPurgeDelay(t *testing.T) {
 						got = append(got, <-calls)
 					}
 					slices.Sort(got)
-					if rows := len(p.ledger.Current().Topics()); rows != wantRows || !slices.Equal(got, want) {
+					if rows := len(p.assignments.Current().Topics()); rows != wantRows || !slices.Equal(got, want) {
 						t.Fatalf("%d rows after the calls %q; want %d, %q", rows, got, wantRows, want)
 					}
 				}

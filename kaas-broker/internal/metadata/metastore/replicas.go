@@ -16,11 +16,11 @@ type ReplicaList struct {
 }
 
 // SetReplicas records the lists of a reassignment, so that they read back. It moves no leader, and
-// skips topics that are gone. Errors are those of the ledger.
+// skips topics that are gone. Errors are those of the assignment store.
 //
 // All lists change in one write of the assignment.
 func (s *Store) SetReplicas(ctx context.Context, lists []ReplicaList) error {
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	_, err := s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error {
 		changed := map[uuid.UUID]*assignment.Topic{}
 		for _, list := range lists {
 			row, found := draft.Topic(list.Topic)

@@ -47,9 +47,9 @@ func (s *Store) Made(ctx context.Context, name string) (*catalog.Topic, bool) {
 		return nil, false
 	}
 	changed := make(chan struct{}, 1)
-	defer s.options.Ledger.Watch(changed)()
+	defer s.options.Assignments.Watch(changed)()
 	for {
-		row, found := s.options.Ledger.Current().Named(name)
+		row, found := s.options.Assignments.Current().Named(name)
 		switch {
 		case !found || row.Request != request:
 			return nil, false
@@ -74,7 +74,7 @@ func (s *Store) Deleted(ctx context.Context, name string, id uuid.UUID) (uuid.UU
 	if request == "" {
 		return uuid.Nil, false
 	}
-	for _, row := range s.options.Ledger.Current().Topics() {
+	for _, row := range s.options.Assignments.Current().Topics() {
 		if row.Request == request && isDeleted(row) && (row.ID == id || id == uuid.Nil && row.Name == name) {
 			return row.ID, true
 		}

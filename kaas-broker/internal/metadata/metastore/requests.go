@@ -42,7 +42,7 @@ func RequestDeletion(cluster vfs.Dir, id uuid.UUID) error {
 // were any. It does not wait for a write of the assignment, which may need the space of the files
 // that brokers still have open. That is safe because the request stays until the assignment says
 // that the topic is purged.
-func ApplyRequests(cluster vfs.Dir, ledger *assignment.Ledger) (found bool, err error) {
+func ApplyRequests(cluster vfs.Dir, assignments *assignment.Store) (found bool, err error) {
 	entries, err := cluster.List()
 	if err != nil {
 		return false, fmt.Errorf("look for deletion requests: %w", err)
@@ -50,13 +50,13 @@ func ApplyRequests(cluster vfs.Dir, ledger *assignment.Ledger) (found bool, err 
 	for _, entry := range entries {
 		text, isRequest := strings.CutPrefix(entry.Name, requestPrefix)
 		id, malformed := uuid.Parse(text)
-		row, known := ledger.Current().Topic(id)
+		row, known := assignments.Current().Topic(id)
 		switch {
 		case !isRequest || malformed != nil || !known: // a later controller may know it
 		case !row.Cleared.IsZero():
 			_ = cluster.Remove(entry.Name) // the next call tries again
 		case row.State != assignment.Deleting:
-			ledger.Tell(func(draft *assignment.Draft) { markDeleting(draft, id) })
+			assignments.Tell(func(draft *assignment.Draft) { markDeleting(draft, id) })
 			found = true
 		}
 	}
@@ -76,7 +76,7 @@ func (s *Store) followRequests(ctx context.Context) {
 	for retry.Sleep(ctx, requestInterval) == nil {
 		// A file server that hangs must not keep the term from ending.
 		err := vfs.BoundedCall{}.Run(ctx, func() error {
-			found, err := ApplyRequests(s.options.Requests, s.options.Ledger)
+			found, err := ApplyRequests(s.options.Requests, s.options.Assignments)
 			if found {
 				s.notify()
 			}

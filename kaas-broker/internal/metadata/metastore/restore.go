@@ -27,7 +27,7 @@ const (
 // Restore brings a soft-deleted topic back into service for its declarer, and can be repeated. It
 // pauses the topic's cleanup, and replaces a namesake that never had a record. Errors are
 // ErrUnknownTopic when there is no data of that id any more, ErrTopicExists and ErrCollision when
-// another topic keeps its name, ErrPartitionLimit, or one of the ledger's.
+// another topic keeps its name, ErrPartitionLimit, or an error of the assignment store.
 func (s *Store) Restore(ctx context.Context, id uuid.UUID) (*assignment.Topic, error) {
 	defer s.builders.enter(id)()
 	row, err := s.row(id)
@@ -44,7 +44,7 @@ func (s *Store) Restore(ctx context.Context, id uuid.UUID) (*assignment.Topic, e
 // another request has put in service gives ErrTopicExists. With validateOnly nothing changes.
 func (s *Store) RestoreTopic(ctx context.Context, name string, id uuid.UUID, validateOnly bool) Outcome {
 	defer s.builders.enter(id)()
-	stored, err := s.options.Ledger.Change(ctx, func(*assignment.Draft) error { return nil }) // awaits an earlier attempt's write
+	stored, err := s.options.Assignments.Change(ctx, func(*assignment.Draft) error { return nil }) // awaits an earlier attempt's write
 	if err != nil {
 		return Outcome{Err: err}
 	}
@@ -117,7 +117,7 @@ func (s *Store) planRestore(ctx context.Context, row *assignment.Topic) (r retur
 //
 // It only sets a minimum, in one write of the assignment, so it can be repeated.
 func (s *Store) postponeExpiry(ctx context.Context, id uuid.UUID) error {
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	_, err := s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error {
 		row, found := draft.Topic(id)
 		if !found || row.State != assignment.Kept {
 			return ErrUnknownTopic
@@ -206,7 +206,7 @@ func (a *Access) SoftDeleted() (topics []adminapi.DeletedTopic, known bool) {
 func (s *Store) SoftDeleted() (topics []adminapi.DeletedTopic, known bool) {
 	topics = []adminapi.DeletedTopic{}
 	now := time.Now()
-	for _, t := range s.options.Ledger.Current().Topics() {
+	for _, t := range s.options.Assignments.Current().Topics() {
 		if t.State == assignment.Kept {
 			c := s.countdownOf(t, now)
 			left := c.timeLeft(now).Round(time.Second)

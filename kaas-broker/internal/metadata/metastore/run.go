@@ -43,7 +43,7 @@ type attempt struct {
 
 // Run finishes what requests have begun: it completes topics that are "making", removes what is
 // left of deleted ones, and writes the configuration of topics into their directories, for people
-// and tools. It returns nil when ctx ends, and why the ledger has ended when it has.
+// and tools. It returns nil when ctx ends, and why the assignment store has ended when it has.
 func (s *Store) Run(ctx context.Context) error {
 	s.adopt()
 	var resuming sync.WaitGroup
@@ -65,8 +65,8 @@ func (s *Store) Run(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-s.options.Ledger.Done():
-			return s.options.Ledger.Err()
+		case <-s.options.Assignments.Done():
+			return s.options.Assignments.Err()
 		case <-s.wake:
 		case <-timer.C:
 		}
@@ -76,7 +76,7 @@ func (s *Store) Run(ctx context.Context) error {
 
 // adopt makes the topics that an earlier controller has left as "making" due at once.
 func (s *Store) adopt() {
-	for _, t := range s.options.Ledger.Current().Topics() {
+	for _, t := range s.options.Assignments.Current().Topics() {
 		if t.State == assignment.Making {
 			s.retryAt[chore{t.ID, t.State}] = attempt{}
 		}
@@ -104,7 +104,7 @@ func (s *Store) pass(ctx context.Context) time.Duration {
 		return true
 	}
 	var orphans, deleted, cleared, restored []*assignment.Topic
-	a := s.options.Ledger.Current()
+	a := s.options.Assignments.Current()
 	for _, t := range a.Topics() {
 		switch {
 		case t.State == assignment.Making && due(t, orphanAge):
@@ -127,7 +127,7 @@ func (s *Store) pass(ctx context.Context) time.Duration {
 	s.forgetRows(ctx, cleared)
 	s.unlinkRestored(ctx, restored)
 	s.writeConfigs(ctx, a)
-	a = s.options.Ledger.Current()
+	a = s.options.Assignments.Current()
 	over := func(c chore) bool {
 		t, still := a.Topic(c.topic)
 		return !still || t.State != c.state || !t.Cleared.IsZero()
@@ -164,7 +164,7 @@ func (s *Store) finishMaking(ctx context.Context, making []*assignment.Topic) {
 	failed := s.makeDirectories(ctx, slices.DeleteFunc(slices.Clone(orphans), func(t *assignment.Topic) bool {
 		return slices.ContainsFunc(t.Partitions, func(p assignment.Partition) bool { return p.Copy != 0 || p.Target != "" })
 	}))
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	_, err := s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error {
 		for _, t := range orphans {
 			if now, still := draft.Topic(t.ID); still && now.State == assignment.Making && failed[t.ID] == nil {
 				next := now.Clone()
@@ -190,7 +190,7 @@ func (s *Store) clear(ctx context.Context, deleted []*assignment.Topic) {
 		s.note(ctx, t, "deleted topic cannot be removed yet", errs[i])
 	}
 	now := s.clearedAt()
-	_, _ = s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error { // what fails is done again, which changes nothing
+	_, _ = s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error { // what fails is done again, which changes nothing
 		for i, t := range deleted {
 			if row, still := draft.Topic(t.ID); still && errs[i] == nil {
 				next := row.Clone()
@@ -254,7 +254,7 @@ func (s *Store) forgetRows(ctx context.Context, cleared []*assignment.Topic) {
 		_, failed := s.destroy(ctx, cleared[i])
 		errs[i] = errors.Join(failed...)
 	})
-	_, _ = s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	_, _ = s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error {
 		for i, t := range cleared {
 			if errs[i] != nil {
 				continue // the next pass tries again

@@ -47,13 +47,13 @@ func TestDeletedTopicIsPurged(t *testing.T) {
 		}
 		time.Sleep(time.Minute + time.Second)
 		synctest.Wait()
-		row, there := p.ledger.Current().Topic(topic.ID)
+		row, there := p.assignments.Current().Topic(topic.ID)
 		if forgotten.Load() != 1 || len(p.Problems()) != 0 || !there || row.Cleared.IsZero() {
 			t.Errorf("forgotten %d times, problems %v, row %+v", forgotten.Load(), p.Problems(), row)
 		}
 		time.Sleep(time.Hour + time.Second)
 		synctest.Wait()
-		if _, there := p.ledger.Current().Topic(topic.ID); there {
+		if _, there := p.assignments.Current().Topic(topic.ID); there {
 			t.Error("its row is still there")
 		}
 	})
@@ -80,7 +80,7 @@ func TestUnfinishedTopicIsFinished(t *testing.T) {
 		files := vfs.NewMem(64 << 20)
 		p := start(t, files)
 		id := uuid.New()
-		_, err := p.ledger.Change(t.Context(), func(d *assignment.Draft) error {
+		_, err := p.assignments.Change(t.Context(), func(d *assignment.Draft) error {
 			d.Put(&assignment.Topic{Name: "t", ID: id, State: assignment.Making, Partitions: make([]assignment.Partition, 3)})
 			return nil
 		})

@@ -28,12 +28,12 @@ type EpochFloor interface {
 	RaiseEpochFloor(storage.Epoch) error
 }
 
-// Options configure a store. Ledger, Catalog, Floor, Volumes and Resolve are required.
+// Options configure a store. Assignments, Catalog, Floor, Volumes and Resolve are required.
 type Options struct {
-	// Ledger is the assignment, which must be published into Catalog before a change returns.
-	Ledger  *assignment.Ledger
-	Catalog *catalog.Catalog
-	Floor   EpochFloor
+	// Assignments stores the assignment, which it must publish into Catalog before a change returns.
+	Assignments *assignment.Store
+	Catalog     *catalog.Catalog
+	Floor       EpochFloor
 	// Volumes hold the topics' directories.
 	Volumes Volumes
 	// VolumeKnown reports whether a volume exists, though this broker may be configured without it.
@@ -124,7 +124,7 @@ type Store struct {
 	left sync.Map
 }
 
-// New returns a store over an open ledger.
+// New returns a store over an open assignment.Store.
 func New(o Options) *Store {
 	if o.MaxPartitions <= 0 {
 		o.MaxPartitions = DefaultMaxPartitions
@@ -156,7 +156,7 @@ func outcomes(n int, err error) []Outcome {
 // effect either way.
 func (s *Store) awaitApplied(ctx context.Context) {
 	if s.options.Applied != nil {
-		_ = s.options.Applied(ctx, s.options.Ledger.Current().Version)
+		_ = s.options.Applied(ctx, s.options.Assignments.Current().Version)
 	}
 }
 
@@ -172,8 +172,8 @@ func (s *Store) awaitLeaders(ctx context.Context, ids []uuid.UUID) {
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
 	changed := make(chan struct{}, 1)
-	defer s.options.Ledger.Watch(changed)()
-	for !led(s.options.Ledger.Current(), ids) {
+	defer s.options.Assignments.Watch(changed)()
+	for !led(s.options.Assignments.Current(), ids) {
 		select {
 		case <-changed:
 		case <-ctx.Done():

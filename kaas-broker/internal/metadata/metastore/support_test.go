@@ -25,10 +25,10 @@ const clusterPath = "__cluster"
 // process is one process that has made itself the controller of a data directory.
 type process struct {
 	*metastore.Store
-	ledger  *assignment.Ledger
-	catalog *catalog.Catalog
-	cluster *clusterdir.Dir
-	volume  *storage.Volume
+	assignments *assignment.Store
+	catalog     *catalog.Catalog
+	cluster     *clusterdir.Dir
+	volume      *storage.Volume
 }
 
 func resolve(overrides map[string]string) (topicconfig.Effective, error) {
@@ -52,15 +52,15 @@ func tryStart(t *testing.T, files vfs.FS, adjust ...func(*metastore.Options)) (*
 	if p.volume, err = storage.OpenVolume(files, storage.VolumeOptions{ClusterID: p.cluster.ClusterID(), ID: "default"}); err != nil {
 		return nil, err
 	}
-	p.ledger, err = assignment.Open(p.cluster.Root(), assignment.Options{
+	p.assignments, err = assignment.Open(p.cluster.Root(), assignment.Options{
 		Epoch: int32(epoch), Check: p.cluster.CheckClaim, Publish: catalog.NewFollower(p.catalog, resolve).Apply,
 		Import: func() ([]*assignment.Topic, error) { return metastore.Import(p.cluster.Root(), p.volume) },
 	})
 	if err != nil {
 		return nil, err
 	}
-	t.Cleanup(p.ledger.Close)
-	o := metastore.Options{Ledger: p.ledger, Catalog: p.catalog, Floor: p.cluster, Volumes: volumes.Only("/", p.volume), Resolve: resolve}
+	t.Cleanup(p.assignments.Close)
+	o := metastore.Options{Assignments: p.assignments, Catalog: p.catalog, Floor: p.cluster, Volumes: volumes.Only("/", p.volume), Resolve: resolve}
 	for _, a := range adjust {
 		a(&o)
 	}

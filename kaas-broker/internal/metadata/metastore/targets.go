@@ -21,12 +21,12 @@ type Target struct {
 // SetTargets says where partitions shall lie. Their leaders move them; this call does not wait for
 // the moves. The present volume as the target means that the partition stays. There is one error
 // for each target: ErrUnknownTopic, ErrUnknownPartition, volumes.ErrUnknown, ErrCordoned, or one of
-// the ledger's.
+// the assignment store's.
 //
 // All targets change in one write of the assignment.
 func (s *Store) SetTargets(ctx context.Context, targets []Target) []error {
 	errs := make([]error, len(targets))
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	_, err := s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error {
 		changed := map[uuid.UUID]*assignment.Topic{}
 		for i, t := range targets {
 			errs[i] = s.setTarget(draft, changed, t)
@@ -76,13 +76,13 @@ func (s *Store) setTarget(draft *assignment.Draft, changed map[uuid.UUID]*assign
 
 // Arrived records that a partition has been moved: a broker leads it in home. A home whose copy is
 // not above the recorded one is old news and changes nothing. The error is ErrUnknownTopic,
-// ErrUnknownPartition, or one of the ledger's.
+// ErrUnknownPartition, or an error of the assignment store.
 //
 // The change is one write of the assignment. No two moves of a partition share a copy number, so
 // reports may be repeated, and arrive in any order.
 func (s *Store) Arrived(ctx context.Context, topic uuid.UUID, partition int32, home assignment.Home) error {
 	var refused error
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	_, err := s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error {
 		refused = arrived(draft, topic, partition, home)
 		return nil
 	})

@@ -123,7 +123,7 @@ func (r *repair) rewind(group string, offsets *offset.Offsets) (records []slot.R
 	for _, at := range offsets.Partitions() {
 		for _, committed := range offsets.Versions(at) {
 			id := committed.TopicID
-			if row, found := r.Ledger.Current().Named(at.Topic); found && id == uuid.Nil {
+			if row, found := r.Assignments.Current().Named(at.Topic); found && id == uuid.Nil {
 				id = row.ID
 			}
 			end, known := r.ends[partitionID{id, at.Partition}]

@@ -121,13 +121,13 @@ func (r *repair) replaceLostPolicy(ctx context.Context, s *stores.Stores) error 
 	return vfs.WriteFileAtomic(root, files.Name(int32(s.Claim.Epoch())), data)
 }
 
-// openLedger replaces the assignment with one that already has the volumes' topics and the paused
+// openAssignment replaces the assignment with one that already has the volumes' topics and the paused
 // cleanups. The new file no longer shows that the old one was outdated, so an interrupted repair
 // could not add them later.
 //
 // Each file appears by a rename, and the assignment's name has the epoch of the claim, which fences
 // other writers. A repeated copy has the same bytes.
-func (r *repair) openLedger(ctx context.Context, s *stores.Stores, o assignment.Options) error {
+func (r *repair) openAssignment(ctx context.Context, s *stores.Stores, o assignment.Options) error {
 	topics, err := r.survey()
 	if err != nil {
 		return err
@@ -159,12 +159,12 @@ func (r *repair) openLedger(ctx context.Context, s *stores.Stores, o assignment.
 		}
 		r.reportf("assignment: is rebuilt from the volumes; the damaged file is saved as %s.saved", name)
 	}
-	r.Ledger, err = assignment.Open(s.Cluster.Root(), o)
+	r.Assignments, err = assignment.Open(s.Cluster.Root(), o)
 	if err != nil {
 		return err
 	}
-	if err := s.RecordVersions(ctx, stores.Versions{Assignment: r.Ledger.Stored()}); err != nil {
-		r.Ledger.Close()
+	if err := s.RecordVersions(ctx, stores.Versions{Assignment: r.Assignments.Stored()}); err != nil {
+		r.Assignments.Close()
 		return fmt.Errorf("record the assignment's version: %w", err)
 	}
 	return nil
@@ -172,8 +172,8 @@ func (r *repair) openLedger(ctx context.Context, s *stores.Stores, o assignment.
 
 // listed is the assignment that the volumes are compared with.
 func (r *repair) listed() *assignment.Assignment {
-	if r.Ledger == nil {
+	if r.Assignments == nil {
 		return r.before.assignment
 	}
-	return r.Ledger.Current()
+	return r.Assignments.Current()
 }

@@ -52,15 +52,15 @@ func TestRepairOfAMirrorTopic(t *testing.T) {
 			if c.promoted {
 				lead(1, func(p *storage.Partition) { must.Succeed(t, p.Promote(t.Context())) })
 			}
-			ledger := ledgerWith(t, topic, c.row)
+			assignments := assignmentStoreWith(t, topic, c.row)
 
 			var report strings.Builder
 			must.Succeed(t, repair.Run(t.Context(), repair.Options{
-				Ledger: ledger, Volumes: map[string]*storage.Volume{assignment.DefaultVolume: volume}, Engine: engine, Floor: floor,
+				Assignments: assignments, Volumes: map[string]*storage.Volume{assignment.DefaultVolume: volume}, Engine: engine, Floor: floor,
 				Config: func(map[string]string) (storage.Config, error) { return storage.DefaultConfig(), nil },
 				Report: func(line string) { report.WriteString(line + "\n") },
 			}))
-			row, _ := ledger.Current().Named("orders")
+			row, _ := assignments.Current().Named("orders")
 			if row.Mirror.State != c.want || !strings.Contains(report.String(), c.report) {
 				t.Errorf("the topic is %q after:\n%s", row.Mirror.State, &report)
 			}
@@ -76,22 +76,22 @@ func TestRepairOfAMirrorTopic(t *testing.T) {
 	}
 }
 
-func ledgerWith(t *testing.T, topic topicdir.Topic, state assignment.MirrorState) *assignment.Ledger {
+func assignmentStoreWith(t *testing.T, topic topicdir.Topic, state assignment.MirrorState) *assignment.Store {
 	t.Helper()
 	dir, err := vfs.NewMem(0).OpenDir(".")
 	must.Succeed(t, err)
-	ledger, err := assignment.Open(dir, assignment.Options{Epoch: 1})
+	assignments, err := assignment.Open(dir, assignment.Options{Epoch: 1})
 	must.Succeed(t, err)
-	t.Cleanup(ledger.Close)
+	t.Cleanup(assignments.Close)
 	if state != "" {
-		ledger.Tell(func(d *assignment.Draft) {
+		assignments.Tell(func(d *assignment.Draft) {
 			d.Put(&assignment.Topic{
 				Name: topic.Name, ID: topic.ID, State: assignment.Live, Partitions: make([]assignment.Partition, topic.Partitions),
 				Mirror: assignment.Mirror{Name: "old", State: state},
 			})
 		})
 	}
-	return ledger
+	return assignments
 }
 
 func openTransaction(t *testing.T) []byte {

@@ -88,7 +88,7 @@ func (r *repair) openPartition(t *topic, index int32) (vfs.Dir, error) {
 func (r *repair) locate(ctx context.Context, t *topic, index int32, label string) (assignment.Home, error) {
 	recorded := t.row.Partitions[index].Home()
 	if d, found := newest(t.dirs[index]); found {
-		if _, listed := r.Ledger.Current().Topic(t.row.ID); listed && d.home.Volume != recorded.Volume {
+		if _, listed := r.Assignments.Current().Topic(t.row.ID); listed && d.home.Volume != recorded.Volume {
 			r.reportf("partition %s: found on the volume %s instead of %s", label, d.home.Volume, recorded.Volume)
 		}
 		return d.home, nil

@@ -55,8 +55,8 @@ func TestRecoveryOfASoftDeletedTopic(t *testing.T) {
 			if c.laterRecords {
 				volume = newVolume()
 			}
-			ledger := ledgerWith(t, topic, "")
-			_, err = ledger.Change(t.Context(), func(d *assignment.Draft) error {
+			assignments := assignmentStoreWith(t, topic, "")
+			_, err = assignments.Change(t.Context(), func(d *assignment.Draft) error {
 				d.Put(&assignment.Topic{Name: topic.Name, ID: topic.ID, State: assignment.Kept, KeepFor: time.Hour, Partitions: make([]assignment.Partition, 1)})
 				if c.nameTaken {
 					d.Put(&assignment.Topic{Name: topic.Name, ID: uuid.UUID{2}, State: assignment.Live, Partitions: make([]assignment.Partition, 1)})
@@ -67,12 +67,12 @@ func TestRecoveryOfASoftDeletedTopic(t *testing.T) {
 
 			var report strings.Builder
 			must.Succeed(t, repair.Run(t.Context(), repair.Options{
-				Ledger: ledger, Volumes: map[string]*storage.Volume{assignment.DefaultVolume: volume}, Engine: engine,
+				Assignments: assignments, Volumes: map[string]*storage.Volume{assignment.DefaultVolume: volume}, Engine: engine,
 				ClusterID: "cluster", Remote: repair.Remote{Mode: repair.Recover, Store: store},
 				Config: func(map[string]string) (storage.Config, error) { return storage.DefaultConfig(), nil },
 				Report: func(line string) { report.WriteString(line + "\n") },
 			}))
-			row, _ := ledger.Current().Topic(topic.ID)
+			row, _ := assignments.Current().Topic(topic.ID)
 			if row.HoldsName() != (c.keepFor == 0) || row.KeepFor != c.keepFor || !strings.Contains(report.String(), c.report) {
 				t.Errorf("the topic is %v for %v after:\n%s", row.State, row.KeepFor, &report)
 			}

@@ -133,7 +133,7 @@ func (r *repair) addStored(ctx context.Context, topics []*topic, stored []*store
 		}
 	}
 	stored = slices.DeleteFunc(stored, func(s *storedTopic) bool {
-		row, listed := r.Ledger.Current().Topic(s.id)
+		row, listed := r.Assignments.Current().Topic(s.id)
 		deleted := listed && row.State == assignment.Deleting
 		if deleted {
 			r.advisef("topic %s: with id %s is deleted, and its remote records will be DELETED "+

@@ -44,7 +44,7 @@ func TestRecoveredTopicIsOnAVolumeThatItMayUse(t *testing.T) {
 			must.Succeed(t, p.Tier(t.Context()))
 
 			o := repair.Options{
-				Ledger: ledgerWith(t, topic, ""), Volumes: map[string]*storage.Volume{}, Engine: engine, Report: func(string) {},
+				Assignments: assignmentStoreWith(t, topic, ""), Volumes: map[string]*storage.Volume{}, Engine: engine, Report: func(string) {},
 				ClusterID: "c", Remote: repair.Remote{Mode: repair.Recover, Store: store},
 				Config: func(map[string]string) (storage.Config, error) { return storage.DefaultConfig(), nil },
 			}
@@ -58,7 +58,7 @@ func TestRecoveredTopicIsOnAVolumeThatItMayUse(t *testing.T) {
 				t.Fatalf("without a volume for the topic: %v", err)
 			}
 			must.Succeed(t, recoverWith(config.Volume{Name: "bulk"}))
-			if row, _ := o.Ledger.Current().Topic(topic.ID); row.Partitions[0].Volume != "bulk" || row.Partitions[1].Volume != "bulk" {
+			if row, _ := o.Assignments.Current().Topic(topic.ID); row.Partitions[0].Volume != "bulk" || row.Partitions[1].Volume != "bulk" {
 				t.Errorf("the partitions are %+v", row.Partitions)
 			}
 		})

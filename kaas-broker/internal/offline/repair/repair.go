@@ -52,8 +52,8 @@ const parallel = 16
 
 // Options are the opened parts of a stopped cluster. Remote, Summary and Members are optional.
 type Options struct {
-	Ledger  *assignment.Ledger
-	Volumes map[string]*storage.Volume // by name
+	Assignments *assignment.Store
+	Volumes     map[string]*storage.Volume // by name
 	// Engine must neither apply retention nor compact.
 	Engine *storage.Engine
 	// Slots are the coordinator's partitions, taken over.
@@ -85,11 +85,11 @@ type repair struct {
 	Options
 
 	restore  *Restore                      // nil unless the volumes were filled from a snapshot
-	before   metadata                      // zero if the caller has opened the ledger
-	downtime downtime                      // zero if the caller has opened the ledger, and in a restore
+	before   metadata                      // zero if the caller has opened the assignment store
+	downtime downtime                      // zero if the caller has opened the assignment store, and in a restore
 	loadedBy map[partitionID]storage.Epoch // the highest leader epochs that share groups know
 
-	// reached are the stored log ends. They are nil if the caller has opened the ledger.
+	// reached are the stored log ends. They are nil if the caller has opened the assignment store.
 	reached map[assignment.Key]storage.LogEnd
 
 	mutex    sync.Mutex
@@ -151,7 +151,7 @@ func (r *repair) run(ctx context.Context) error {
 }
 
 func (r *repair) writeRows(ctx context.Context, topics []*topic) error {
-	_, err := r.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	_, err := r.Assignments.Change(ctx, func(draft *assignment.Draft) error {
 		for _, t := range topics {
 			draft.Put(t.row)
 		}

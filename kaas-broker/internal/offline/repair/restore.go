@@ -96,7 +96,7 @@ func (r *repair) replaceRestoredKeys(ctx context.Context, s *stores.Stores) erro
 
 // finishRestore lets brokers start, unless the repair has failed. It returns that failure.
 func (r *repair) finishRestore(s *stores.Stores, failure error) error {
-	if r.restore == nil || failure != nil && (r.Ledger == nil || !onlyDamage(failure)) {
+	if r.restore == nil || failure != nil && (r.Assignments == nil || !onlyDamage(failure)) {
 		return failure
 	}
 	if failure != nil && !r.restore.AllowDamage {

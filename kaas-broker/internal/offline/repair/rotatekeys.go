@@ -51,11 +51,11 @@ func rotateKeys(ctx context.Context, o stores.Options, dryRun bool) (err error) 
 	if err != nil {
 		return s.ClusterDirError(err)
 	}
-	ledger, err := assignment.Open(s.Cluster.Root(), assignment.Options{Epoch: int32(s.Claim.Epoch()), Controller: assignment.NoBroker, Check: s.Claim.Check})
+	assignments, err := assignment.Open(s.Cluster.Root(), assignment.Options{Epoch: int32(s.Claim.Epoch()), Controller: assignment.NoBroker, Check: s.Claim.Check})
 	if err != nil {
 		return s.ClusterDirError(fmt.Errorf("write the list of topics: %w", err))
 	}
-	ledger.Close()
+	assignments.Close()
 	if err := replaceKeys(s, p); err != nil {
 		return s.ClusterDirError(err)
 	}

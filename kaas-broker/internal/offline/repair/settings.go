@@ -63,7 +63,7 @@ func (r *repair) reviewSettings(t *topic, listed bool) error {
 	if err != nil {
 		return err
 	}
-	untrusted := !listed || r.before.outdated && r.Ledger == nil
+	untrusted := !listed || r.before.outdated && r.Assignments == nil
 	if untrusted && len(copies) > 0 && !topicconfig.IsCleanupPaused(t.row.Config) {
 		t.row.Config = copies[0]
 	} else if !listed {

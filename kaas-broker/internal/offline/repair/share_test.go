@@ -63,7 +63,7 @@ func TestRepairOfShareGroups(t *testing.T) {
 
 	var report []string
 	must.Succeed(t, repair.Run(t.Context(), repair.Options{
-		Ledger: ledgerWith(t, topic, ""), Volumes: map[string]*storage.Volume{assignment.DefaultVolume: data},
+		Assignments: assignmentStoreWith(t, topic, ""), Volumes: map[string]*storage.Volume{assignment.DefaultVolume: data},
 		Engine: engine, Slots: []*storage.Partition{coordinator},
 		Config: func(map[string]string) (storage.Config, error) { return storage.DefaultConfig(), nil },
 		Report: func(line string) { report = append(report, line) },

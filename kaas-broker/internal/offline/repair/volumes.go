@@ -186,11 +186,11 @@ func (r *repair) runClaimed(ctx context.Context, s *stores.Stores, log zerolog.L
 	if err != nil {
 		return s.ClusterDirError(err)
 	}
-	err = r.openLedger(ctx, s, assignment.Options{Epoch: int32(s.Claim.Epoch()), Controller: assignment.NoBroker, Check: s.Claim.Check, Logger: log})
+	err = r.openAssignment(ctx, s, assignment.Options{Epoch: int32(s.Claim.Epoch()), Controller: assignment.NoBroker, Check: s.Claim.Check, Logger: log})
 	if err != nil {
 		return err
 	}
-	defer r.Ledger.Close()
+	defer r.Assignments.Close()
 	if err := r.replaceRestoredKeys(ctx, s); err != nil {
 		return s.ClusterDirError(err)
 	}
@@ -224,7 +224,7 @@ func (r *repair) takeSlots(ctx context.Context, s *stores.Stores) ([]*storage.Pa
 	slots := make([]*storage.Partition, s.Slots.Count())
 	for number := range slots {
 		var known storage.Epoch // the controller ignores a leader below it, as a restored slot would have
-		if rows := r.Ledger.Current().Slots; number < len(rows) {
+		if rows := r.Assignments.Current().Slots; number < len(rows) {
 			known = storage.Epoch(rows[number].Epoch)
 		}
 		k := assignment.SlotKey(int32(number))

@@ -103,7 +103,7 @@ func (w *world) repairVolumes(mode repair.RemoteMode) (output string) {
 	}
 	topics.Tell(func(d *assignment.Draft) { d.Put(row) })
 	err = repair.Run(w.Context(), repair.Options{
-		Ledger: topics, Volumes: map[string]*storage.Volume{assignment.DefaultVolume: w.volume}, Engine: w.engine, Floor: epochFloor,
+		Assignments: topics, Volumes: map[string]*storage.Volume{assignment.DefaultVolume: w.volume}, Engine: w.engine, Floor: epochFloor,
 		ClusterID: clusterID, Remote: repair.Remote{Mode: mode, Store: w.store},
 		Config: func(map[string]string) (storage.Config, error) { return w.config, nil },
 		Report: func(line string) { output += line + "\n" },

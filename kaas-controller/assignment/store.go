@@ -17,7 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Errors of a Ledger.
+// Errors of a Store.
 var (
 	// ErrNotBegun: the caller's context ended while the change was queued. Nothing was changed.
 	ErrNotBegun = errors.New("the change's turn did not come in time")
@@ -25,18 +25,18 @@ var (
 	// take effect.
 	ErrUncertain = errors.New("the change is still being written")
 	// ErrEnded: a check of the claim failed, a write failed that may have replaced the file, or Close
-	// was called. It is unknown whether the last changes are in the file. Open a ledger of a later
+	// was called. It is unknown whether the last changes are in the file. Open a store of a later
 	// epoch, which reads the file again.
 	ErrEnded = errors.New("the controller's epoch has ended")
 	// ErrNotWritten: a write failed, for example on a full volume, and the file is as it was.
-	// Nothing was changed, and the ledger stays usable.
+	// Nothing was changed, and the store stays usable.
 	ErrNotWritten = errors.New("the list of topics cannot be written; nothing was changed")
 )
 
 // tellDelay is how long a change from Tell may stay unwritten.
 const tellDelay = time.Second
 
-// Options describe a ledger.
+// Options describe a store.
 type Options struct {
 	Epoch      int32 // of the controller: the number of its claim on the cluster directory
 	Controller int32 // its node id
@@ -49,18 +49,18 @@ type Options struct {
 	// Replacement, for a repair, is written in place of the stored assignment, which is not read.
 	Replacement *Assignment
 	// Publish is called with each new assignment, in order, before any response depends on it. It
-	// must not call the ledger. May be nil.
+	// must not call the store. May be nil.
 	Publish func(*Assignment)
 	Logger  zerolog.Logger
 }
 
-// Ledger is the single writer of the assignment. It is safe for concurrent use.
+// Store is the single writer of the assignment. It is safe for concurrent use.
 //
 // Each change is written and synced, then the claim is checked, then the change is published, and
 // then the caller is answered. Any other order can lose topics with acknowledged records in a
 // controller failover. An answer before the write reports topics that the successor does not know.
 // An answer without the check reports changes in a file that is no longer read.
-type Ledger struct {
+type Store struct {
 	options Options
 	dir     vfs.Dir
 	encoder encoder
@@ -94,8 +94,8 @@ type change struct {
 //
 // The file appears by a rename, and its name has the epoch of the claim. The next controller reads
 // the newest file, so it ignores what a replaced controller writes under a lower epoch.
-func Open(dir vfs.Dir, o Options) (*Ledger, error) {
-	l := &Ledger{
+func Open(dir vfs.Dir, o Options) (*Store, error) {
+	l := &Store{
 		options: o, dir: dir, done: make(chan struct{}), watchers: map[*chan<- struct{}]chan<- struct{}{},
 	}
 	a, err := l.inherit()
@@ -125,18 +125,18 @@ func Open(dir vfs.Dir, o Options) (*Ledger, error) {
 }
 
 // inherit returns the assignment that the new epoch starts from.
-func (l *Ledger) inherit() (*Assignment, error) {
-	if a := l.options.Replacement; a != nil {
+func (s *Store) inherit() (*Assignment, error) {
+	if a := s.options.Replacement; a != nil {
 		return a, nil
 	}
-	a, err := readAtLeast(l.dir, l.options.Known)
+	a, err := readAtLeast(s.dir, s.options.Known)
 	if !errors.Is(err, fs.ErrNotExist) {
 		return a, err
 	}
-	if l.options.Import == nil {
+	if s.options.Import == nil {
 		return Empty(), nil
 	}
-	topics, err := l.options.Import()
+	topics, err := s.options.Import()
 	if err != nil {
 		return nil, fmt.Errorf("import topics: %w", err)
 	}
@@ -144,38 +144,38 @@ func (l *Ledger) inherit() (*Assignment, error) {
 }
 
 // Current is the newest assignment that has been published. It never blocks.
-func (l *Ledger) Current() *Assignment { return l.current.Load() }
+func (s *Store) Current() *Assignment { return s.current.Load() }
 
 // Size is the file's size in bytes, as of the last attempt to write it. It never blocks.
-func (l *Ledger) Size() int64 { return l.size.Load() }
+func (s *Store) Size() int64 { return s.size.Load() }
 
 // Change runs edit on the newest assignment and returns the resulting assignment. Concurrent
 // changes share one write. An error of edit is returned as it is, after a check of the claim, and
 // changes nothing; edit must not keep the draft.
 //
-// Errors of the ledger: ErrNotBegun, ErrUncertain, ErrNotWritten, ErrEnded.
-func (l *Ledger) Change(ctx context.Context, edit func(*Draft) error) (*Assignment, error) {
+// Errors of the store: ErrNotBegun, ErrUncertain, ErrNotWritten, ErrEnded.
+func (s *Store) Change(ctx context.Context, edit func(*Draft) error) (*Assignment, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotBegun, err)
 	}
 	c := &change{edit: edit, done: make(chan struct{})}
-	l.mu.Lock()
-	if l.ended != nil {
-		defer l.mu.Unlock()
-		return nil, l.ended
+	s.mu.Lock()
+	if s.ended != nil {
+		defer s.mu.Unlock()
+		return nil, s.ended
 	}
-	l.waiting = append(l.waiting, c)
-	l.startLocked()
-	l.mu.Unlock()
+	s.waiting = append(s.waiting, c)
+	s.startLocked()
+	s.mu.Unlock()
 	select {
 	case <-c.done:
 		return c.made, c.err
 	case <-ctx.Done():
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if i := slices.Index(l.waiting, c); i >= 0 {
-		l.waiting = slices.Delete(l.waiting, i, i+1)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if i := slices.Index(s.waiting, c); i >= 0 {
+		s.waiting = slices.Delete(s.waiting, i, i+1)
 		return nil, fmt.Errorf("%w: %w", ErrNotBegun, context.Cause(ctx))
 	}
 	return nil, fmt.Errorf("%w: %w", ErrUncertain, context.Cause(ctx))
@@ -185,86 +185,86 @@ func (l *Ledger) Change(ctx context.Context, edit func(*Draft) error) (*Assignme
 // change within about a second or, if that fails, when the volume takes it. Use Change to create,
 // grow, configure or delete topics, unless another file makes that durable. edit may run more than
 // once.
-func (l *Ledger) Tell(edit func(*Draft)) *Assignment {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.ended != nil {
-		return l.Current()
+func (s *Store) Tell(edit func(*Draft)) *Assignment {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ended != nil {
+		return s.Current()
 	}
-	next := l.Current().Edit(edit)
-	if next == l.Current() {
+	next := s.Current().Edit(edit)
+	if next == s.Current() {
 		return next
 	}
-	if l.busy {
-		l.announced = append(l.announced, edit) // the current write lacks it
+	if s.busy {
+		s.announced = append(s.announced, edit) // the current write lacks it
 	}
-	l.saveLaterLocked()
-	l.publishLocked(next)
+	s.saveLaterLocked()
+	s.publishLocked(next)
 	return next
 }
 
-func (l *Ledger) saveLaterLocked() {
-	l.unsaved = true
-	if l.timer == nil {
-		l.timer = time.AfterFunc(tellDelay, l.saveAnnounced)
+func (s *Store) saveLaterLocked() {
+	s.unsaved = true
+	if s.timer == nil {
+		s.timer = time.AfterFunc(tellDelay, s.saveAnnounced)
 	}
 }
 
-func (l *Ledger) saveAnnounced() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.timer = nil
-	l.saveLocked()
+func (s *Store) saveAnnounced() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.timer = nil
+	s.saveLocked()
 }
 
-func (l *Ledger) saveLocked() {
-	if l.ended == nil && l.unsaved {
-		l.due = true
-		l.startLocked()
+func (s *Store) saveLocked() {
+	if s.ended == nil && s.unsaved {
+		s.due = true
+		s.startLocked()
 	}
 }
 
 // Watch sends to ch after each publication, without blocking. Give ch a buffer of one, and call
 // Current after each receive. stop cancels the watch; ch is never closed.
-func (l *Ledger) Watch(ch chan<- struct{}) (stop func()) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.watchers[&ch] = ch
+func (s *Store) Watch(ch chan<- struct{}) (stop func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.watchers[&ch] = ch
 	return func() {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		delete(l.watchers, &ch)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		delete(s.watchers, &ch)
 	}
 }
 
-// Close writes the pending changes from Tell, waits for the current write, and ends the ledger.
-func (l *Ledger) Close() {
-	l.mu.Lock()
-	if l.timer != nil {
-		l.timer.Stop()
-		l.timer = nil
+// Close writes the pending changes from Tell, waits for the current write, and ends the store.
+func (s *Store) Close() {
+	s.mu.Lock()
+	if s.timer != nil {
+		s.timer.Stop()
+		s.timer = nil
 	}
-	l.saveLocked()
-	l.mu.Unlock()
-	l.work.Wait()
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.endLocked(ErrEnded)
+	s.saveLocked()
+	s.mu.Unlock()
+	s.work.Wait()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.endLocked(ErrEnded)
 }
 
-// Done is closed when the ledger has ended and accepts no more changes.
-func (l *Ledger) Done() <-chan struct{} { return l.done }
+// Done is closed when the store has ended and accepts no more changes.
+func (s *Store) Done() <-chan struct{} { return s.done }
 
-// Err is why the ledger has ended, nil before.
-func (l *Ledger) Err() error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.ended
+// Err is why the store has ended, nil before.
+func (s *Store) Err() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.ended
 }
 
-func (l *Ledger) endLocked(why error) {
-	if l.ended == nil {
-		l.ended = why
-		close(l.done)
+func (s *Store) endLocked(why error) {
+	if s.ended == nil {
+		s.ended = why
+		close(s.done)
 	}
 }

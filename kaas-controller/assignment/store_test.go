@@ -29,7 +29,7 @@ func root(t testing.TB, files vfs.FS) vfs.Dir {
 	return dir
 }
 
-func open(t testing.TB, files vfs.FS, o assignment.Options) *assignment.Ledger {
+func open(t testing.TB, files vfs.FS, o assignment.Options) *assignment.Store {
 	t.Helper()
 	l, err := assignment.Open(root(t, files), o)
 	must.Succeed(t, err)
@@ -365,7 +365,7 @@ func BenchmarkChangeOfOneTopicAmongMany(b *testing.B) {
 	}
 }
 
-// A volume that takes no new file refuses changes, but the ledger stays usable. Changes from Tell are
+// A volume that takes no new file refuses changes, but the store stays usable. Changes from Tell are
 // written when it has recovered.
 func TestFullOrFailingVolume(t *testing.T) {
 	for _, refusal := range []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EIO, syscall.EROFS} {

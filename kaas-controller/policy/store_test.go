@@ -32,7 +32,7 @@ func root(t testing.TB, files vfs.FS) vfs.Dir {
 	return dir
 }
 
-func open(t testing.TB, files vfs.FS, o policy.Options) *policy.Ledger {
+func open(t testing.TB, files vfs.FS, o policy.Options) *policy.Store {
 	t.Helper()
 	l, err := policy.Open(root(t, files), o)
 	must.Succeed(t, err)
@@ -165,7 +165,7 @@ func TestPowerCuts(t *testing.T) {
 	}
 }
 
-// A full volume refuses changes, but the ledger stays usable.
+// A full volume refuses changes, but the store stays usable.
 func TestFullVolume(t *testing.T) {
 	full := false
 	files := faultfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {

@@ -25,7 +25,7 @@ var ErrMissing = errors.New(`the file users.*.json, which has the users and ACLs
 const withoutBackup = "without a backup, add --rebuild-cluster-dir, which leaves no users or ACLs"
 
 // ErrNotWritten says that a change could not be written, for lack of disk space or another reason.
-// Nothing was changed, and the ledger stays usable.
+// Nothing was changed, and the store stays usable.
 var ErrNotWritten = errors.New("users, ACLs, quotas and settings cannot be written; nothing was changed")
 
 // ErrNotStored says that a revocation was published although the volume is full. The next change
@@ -34,7 +34,7 @@ var ErrNotWritten = errors.New("users, ACLs, quotas and settings cannot be writt
 var ErrNotStored = errors.New("the revocation is in force, but only in memory, because the volume is full; " +
 	"it is stored when there is free space, and lost if the brokers restart first")
 
-// Options describe a ledger.
+// Options describe a store.
 type Options struct {
 	Epoch int32 // of the controller: the number of its claim on the cluster directory
 	// Known is the version that the newest assignment names; zero: there need not be a policy yet.
@@ -44,16 +44,16 @@ type Options struct {
 	// Check fails if the controller has lost its claim. nil: no other process can write.
 	Check func() error
 	// Publish is called with each new policy, in order, before any response depends on it. It must
-	// not call the ledger. May be nil.
+	// not call the store. May be nil.
 	Publish func(*Policy)
 	Logger  zerolog.Logger
 }
 
-// Ledger is the single writer of the policy. It is safe for concurrent use.
+// Store is the single writer of the policy. It is safe for concurrent use.
 //
-// The order of each change is that of assignment.Ledger, for the same reasons: written and synced,
+// The order of each change is that of assignment.Store, for the same reasons: written and synced,
 // the claim checked, published, answered.
-type Ledger struct {
+type Store struct {
 	options Options
 	dir     vfs.Dir
 	current atomic.Pointer[Policy]
@@ -73,8 +73,8 @@ type Ledger struct {
 //
 // The file appears by a rename, and its name has the epoch of the claim. The next controller reads
 // the newest file, so it ignores what a replaced controller writes under a lower epoch.
-func Open(dir vfs.Dir, o Options) (*Ledger, error) {
-	l := &Ledger{options: o, dir: dir, turn: make(chan struct{}, 1), waiting: make(chan *request), done: make(chan struct{})}
+func Open(dir vfs.Dir, o Options) (*Store, error) {
+	l := &Store{options: o, dir: dir, turn: make(chan struct{}, 1), waiting: make(chan *request), done: make(chan struct{})}
 	p, err := ReadAtLeast(dir, o.Known)
 	if errors.Is(err, fs.ErrNotExist) {
 		if o.Known != (assignment.Version{}) {
@@ -110,19 +110,19 @@ func Open(dir vfs.Dir, o Options) (*Ledger, error) {
 }
 
 // Current is the newest policy that has been published. It never blocks.
-func (l *Ledger) Current() *Policy { return l.current.Load() }
+func (s *Store) Current() *Policy { return s.current.Load() }
 
 // Unsaved reports whether the file lacks a revocation; see ErrNotStored. It never blocks.
-func (l *Ledger) Unsaved() bool { return l.unsaved.Load() }
+func (s *Store) Unsaved() bool { return s.unsaved.Load() }
 
 // Rewrite writes the file again, for a caller that has found it missing. Errors are those of Change.
-func (l *Ledger) Rewrite(ctx context.Context) error {
-	l.unsaved.Store(true)
-	_, err := l.Change(ctx, func(*Policy) error { return nil })
+func (s *Store) Rewrite(ctx context.Context) error {
+	s.unsaved.Store(true)
+	_, err := s.Change(ctx, func(*Policy) error { return nil })
 	return err
 }
 
-func (l *Ledger) end() { <-l.turn }
+func (s *Store) end() { <-s.turn }
 
 // writeAndCheck writes a policy if there is data. Otherwise it only checks the claim, because the
 // refusal of a change also tells a client what the policy contains.
@@ -131,19 +131,19 @@ func (l *Ledger) end() { <-l.turn }
 // cluster its controller. Any other failure does, since the file's content is unknown. A full
 // volume must not block a revocation either, so a change that revokes access is published without
 // the write, if it is alone: a batch may also grant access.
-func (l *Ledger) writeAndCheck(next *Policy, data []byte, alone bool) error {
+func (s *Store) writeAndCheck(next *Policy, data []byte, alone bool) error {
 	var err error
 	if data == nil {
-		err = l.check()
+		err = s.check()
 	} else {
-		err = l.save(next, data)
+		err = s.save(next, data)
 	}
-	base := l.Current()
+	base := s.Current()
 	if alone && nospace.Untouched(err) && (next == base || next.revokes(base)) {
-		err = l.check()
+		err = s.check()
 		if err == nil {
-			l.unsaved.Store(true)
-			l.publish(next)
+			s.unsaved.Store(true)
+			s.publish(next)
 			return ErrNotStored
 		}
 	}
@@ -151,60 +151,60 @@ func (l *Ledger) writeAndCheck(next *Policy, data []byte, alone bool) error {
 		return fmt.Errorf("%w: %w", ErrNotWritten, err)
 	}
 	if err != nil {
-		return l.close(fmt.Errorf("%w: %w", assignment.ErrEnded, err))
+		return s.close(fmt.Errorf("%w: %w", assignment.ErrEnded, err))
 	}
 	return nil
 }
 
 // save makes a policy durable, checks the claim, and publishes the policy.
-func (l *Ledger) save(p *Policy, data []byte) error {
-	if err := claimed.Write(l.dir, files.Name(p.Epoch), data, l.check); err != nil {
+func (s *Store) save(p *Policy, data []byte) error {
+	if err := claimed.Write(s.dir, files.Name(p.Epoch), data, s.check); err != nil {
 		return err
 	}
-	l.unsaved.Store(false)
-	l.stored.Store(new(p.Version))
-	l.publish(p)
+	s.unsaved.Store(false)
+	s.stored.Store(new(p.Version))
+	s.publish(p)
 	return nil
 }
 
-func (l *Ledger) publish(p *Policy) {
-	if l.current.Swap(p) != p && l.options.Publish != nil {
-		l.options.Publish(p)
+func (s *Store) publish(p *Policy) {
+	if s.current.Swap(p) != p && s.options.Publish != nil {
+		s.options.Publish(p)
 	}
 }
 
-func (l *Ledger) check() error {
-	if l.options.Check == nil {
+func (s *Store) check() error {
+	if s.options.Check == nil {
 		return nil
 	}
-	return l.options.Check()
+	return s.options.Check()
 }
 
-// Close ends the ledger, after the change under way.
-func (l *Ledger) Close() {
-	l.removal.Wait()
-	l.turn <- struct{}{}
-	defer l.end()
-	_ = l.close(assignment.ErrEnded)
+// Close ends the store, after the change under way.
+func (s *Store) Close() {
+	s.removal.Wait()
+	s.turn <- struct{}{}
+	defer s.end()
+	_ = s.close(assignment.ErrEnded)
 }
 
-// Done is closed when the ledger has ended and accepts no more changes.
-func (l *Ledger) Done() <-chan struct{} { return l.done }
+// Done is closed when the store has ended and accepts no more changes.
+func (s *Store) Done() <-chan struct{} { return s.done }
 
-// Err is why the ledger has ended, nil before.
-func (l *Ledger) Err() error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.ended
+// Err is why the store has ended, nil before.
+func (s *Store) Err() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.ended
 }
 
-// close returns why the ledger has ended: for this reason, or an earlier one.
-func (l *Ledger) close(why error) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.ended == nil {
-		l.ended = why
-		close(l.done)
+// close returns why the store has ended: for this reason, or an earlier one.
+func (s *Store) close(why error) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ended == nil {
+		s.ended = why
+		close(s.done)
 	}
-	return l.ended
+	return s.ended
 }
