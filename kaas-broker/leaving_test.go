@@ -68,7 +68,7 @@ func adminChanges(name string, at int32) []adminChange {
 			Dir: "/bulk", Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: name, Partitions: []int32{0, 1}}},
 		}}}, func(n *node) bool {
 			t, known := n.parts.Catalog.Snapshot().ByName(name)
-			return known && t.Home(0).Volume == "bulk" && t.Home(1).Volume == "bulk"
+			return known && t.Location(0).Volume == "bulk" && t.Location(1).Volume == "bulk"
 		}},
 		{&kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{{
 			ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: name, ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,

@@ -140,7 +140,7 @@ func TestUnsafeVolumeLeavesTheOthersInService(t *testing.T) {
 			t.Error(err)
 		}
 		for _, led := range f.nodes[2].parts.Partitions.Led() {
-			if led.Home.Volume == "bulk" {
+			if led.Location.Volume == "bulk" {
 				t.Errorf("partition %d is led on the unsafe volume", led.Partition)
 			}
 		}

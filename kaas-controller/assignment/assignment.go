@@ -178,14 +178,14 @@ type Partition struct {
 // DefaultVolume is the name of the volume that every cluster has: the data directory.
 const DefaultVolume = "default"
 
-// Home is where the directory of a partition is.
-type Home struct {
+// Location is where the directory of a partition is.
+type Location struct {
 	Volume string // its name, never empty
 	Copy   int32  // see Partition
 }
 
-// Home returns where the directory of the partition is.
-func (p *Partition) Home() Home { return Home{cmp.Or(p.Volume, DefaultVolume), p.Copy} }
+// Location returns where the directory of the partition is.
+func (p *Partition) Location() Location { return Location{cmp.Or(p.Volume, DefaultVolume), p.Copy} }
 
 // Move is the last reassignment of a partition to another broker. It must not be modified. It is
 // stored in the file, but not sent to brokers.

@@ -13,8 +13,8 @@ import (
 const arrivalsEvery = time.Second
 
 // arrivals returns, for Options.Arrived, the partitions that a broker last reported to lead in a
-// newer home than the assignment has. Such a report proves a move to another volume, because no
-// broker can lead a partition in a home before the move there is complete.
+// newer location than the assignment has. Such a report proves a move to another volume, because no
+// broker can lead a partition in a location before the move there is complete.
 //
 // If several brokers report a partition, the highest copy number counts, even if its broker has
 // failed since. A lower number comes from a replaced leader that has not noticed yet.
@@ -27,7 +27,7 @@ func (o *Controller) arrivals(a *assignment.Assignment, now time.Time) []Led {
 	newest := map[Key]Led{}
 	for _, b := range o.brokers {
 		for _, led := range b.said.Led {
-			if led.Home.Copy > newest[led.Key].Home.Copy && led.Home.Copy > recordedCopy(a, led.Key) {
+			if led.Location.Copy > newest[led.Key].Location.Copy && led.Location.Copy > recordedCopy(a, led.Key) {
 				newest[led.Key] = led
 			}
 		}

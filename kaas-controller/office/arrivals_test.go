@@ -37,29 +37,29 @@ func (a *arrivals) take() [][]office.Led {
 	return reported
 }
 
-// move has a partition's leader report another home.
-func (w *world) move(key assignment.Key, home assignment.Home) {
+// move has a partition's leader report another location.
+func (w *world) move(key assignment.Key, location assignment.Location) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.homes[key] = home
+	w.locations[key] = location
 }
 
-func homeOf(a *assignment.Assignment, key assignment.Key) assignment.Home {
+func locationOf(a *assignment.Assignment, key assignment.Key) assignment.Location {
 	row := rows(a)[key]
-	return row.Home()
+	return row.Location()
 }
 
-// settleIn writes a home into the assignment.
-func settleIn(key assignment.Key, home assignment.Home) func(*assignment.Draft) {
+// settleIn writes a location into the assignment.
+func settleIn(key assignment.Key, location assignment.Location) func(*assignment.Draft) {
 	return func(d *assignment.Draft) {
 		t, _ := d.Topic(key.Topic)
 		t = t.Clone()
-		t.Partitions[key.Partition].Volume, t.Partitions[key.Partition].Copy = home.Volume, home.Copy
+		t.Partitions[key.Partition].Volume, t.Partitions[key.Partition].Copy = location.Volume, location.Copy
 		d.Put(t)
 	}
 }
 
-// TestArrivals: recording new homes may fail, and is retried.
+// TestArrivals: recording new locations may fail, and is retried.
 func TestArrivals(t *testing.T) {
 	play(t, 2, 2, func(t *testing.T, w *world) {
 		var heard arrivals
@@ -69,28 +69,28 @@ func TestArrivals(t *testing.T) {
 			t.Fatalf("nothing has moved, and it told %v", reported)
 		}
 		moved := assignment.Key{Topic: w.assignments.Current().Topics()[1].ID, Partition: 4}
-		home := assignment.Home{Volume: "bulk", Copy: 7}
-		w.move(moved, home)
+		location := assignment.Location{Volume: "bulk", Copy: 7}
+		w.move(moved, location)
 		time.Sleep(3500 * time.Millisecond)
 		reported := heard.take()
 		if len(reported) != 4 || slices.ContainsFunc(reported, func(all []office.Led) bool {
-			return len(all) != 1 || all[0].Key != moved || all[0].Home != home
+			return len(all) != 1 || all[0].Key != moved || all[0].Location != location
 		}) {
 			t.Errorf("in 3.5 s it told %v", reported)
 		}
-		w.assignments.Tell(settleIn(moved, home))
+		w.assignments.Tell(settleIn(moved, location))
 		time.Sleep(5 * time.Second)
-		w.move(moved, assignment.Home{Volume: assignment.DefaultVolume}) // by a leader that was replaced
+		w.move(moved, assignment.Location{Volume: assignment.DefaultVolume}) // by a leader that was replaced
 		time.Sleep(5 * time.Second)
-		if reported := heard.take(); len(reported) > 0 || homeOf(w.assignments.Current(), moved) != home {
-			t.Errorf("the home is known, and it told %v", reported)
+		if reported := heard.take(); len(reported) > 0 || locationOf(w.assignments.Current(), moved) != location {
+			t.Errorf("the location is known, and it told %v", reported)
 		}
 	})
 }
 
-// TestHomesStay: a change of leader leaves a partition's home alone, even if the controller planned
-// it on an older assignment.
-func TestHomesStay(t *testing.T) {
+// TestLocationsStay: a change of leader leaves a partition's location alone, even if the controller
+// planned it on an older assignment.
+func TestLocationsStay(t *testing.T) {
 	play(t, 1, 3, func(t *testing.T, w *world) {
 		topic := w.assignments.Current().Topics()[0]
 		where := assignment.Partition{Volume: "bulk", Copy: 7, Target: "premium"}
@@ -113,14 +113,14 @@ func TestHomesStay(t *testing.T) {
 		w.settle(0)
 		now, _ := w.assignments.Current().Topic(topic.ID)
 		for i, row := range now.Partitions {
-			if row.Home() != where.Home() || row.Target != where.Target {
+			if row.Location() != where.Location() || row.Target != where.Target {
 				t.Errorf("partition %d: %+v", i, row)
 			}
 		}
 	})
 }
 
-// term is a controller with a real store, and a callback that records new homes.
+// term is a controller with a real store, and a callback that records new locations.
 type term struct {
 	t           *testing.T
 	assignments *assignment.Store
@@ -149,7 +149,7 @@ func begin(t *testing.T, dir vfs.Dir, epoch int32, newest *atomic.Int32) *term {
 			writes.Go(func() {
 				_, _ = assignments.Change(context.Background(), func(d *assignment.Draft) error {
 					for _, led := range all {
-						settleIn(led.Key, led.Home)(d)
+						settleIn(led.Key, led.Location)(d)
 					}
 					return nil
 				})
@@ -179,11 +179,11 @@ func (w *term) report(led office.Led) {
 	time.Sleep(100 * time.Millisecond)
 }
 
-// TestNextControllerKeepsHomes: a successor knows the homes that a controller has stored, and a
-// broker that still reports the old home does not undo them. A controller that was replaced
-// announces no home: its successor does not know it yet, and the old directory may be destroyed as
+// TestNextControllerKeepsLocations: a successor knows the locations that a controller has stored, and a
+// broker that still reports the old location does not undo them. A controller that was replaced
+// announces no location: its successor does not know it yet, and the old directory may be destroyed as
 // soon as the leader learns of it.
-func TestNextControllerKeepsHomes(t *testing.T) {
+func TestNextControllerKeepsLocations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, err := vfs.NewMem(1 << 20).OpenDir(".")
 		if err != nil {
@@ -192,10 +192,10 @@ func TestNextControllerKeepsHomes(t *testing.T) {
 		var newest atomic.Int32
 		topic := &assignment.Topic{Name: "orders", ID: uuid.New(), State: assignment.Live, Partitions: unled(2)}
 		key := assignment.Key{Topic: topic.ID, Partition: 1}
-		home, later := assignment.Home{Volume: "bulk", Copy: 7}, assignment.Home{Volume: "premium", Copy: 8}
-		expect := func(who string, a *assignment.Assignment, want assignment.Home) {
+		location, later := assignment.Location{Volume: "bulk", Copy: 7}, assignment.Location{Volume: "premium", Copy: 8}
+		expect := func(who string, a *assignment.Assignment, want assignment.Location) {
 			t.Helper()
-			if got := homeOf(a, key); got != want {
+			if got := locationOf(a, key); got != want {
 				t.Errorf("%s: %+v, want %+v", who, got, want)
 			}
 		}
@@ -205,20 +205,20 @@ func TestNextControllerKeepsHomes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		first.report(office.Led{Key: key, Epoch: 8, Home: home})
-		expect("the first", first.assignments.Current(), home)
+		first.report(office.Led{Key: key, Epoch: 8, Location: location})
+		expect("the first", first.assignments.Current(), location)
 
 		second := begin(t, dir, 2, &newest)
-		second.report(office.Led{Key: key, Epoch: 6, Home: assignment.Home{Volume: assignment.DefaultVolume}})
-		expect("the second", second.assignments.Current(), home)
-		first.report(office.Led{Key: key, Epoch: 9, Home: later})
-		expect("the first, replaced", first.assignments.Current(), home)
+		second.report(office.Led{Key: key, Epoch: 6, Location: assignment.Location{Volume: assignment.DefaultVolume}})
+		expect("the second", second.assignments.Current(), location)
+		first.report(office.Led{Key: key, Epoch: 9, Location: later})
+		expect("the first, replaced", first.assignments.Current(), location)
 		read, err := assignment.Read(dir)
 		if err != nil {
 			t.Fatal(err)
 		}
-		expect("the file", read, home)
-		second.report(office.Led{Key: key, Epoch: 9, Home: later})
+		expect("the file", read, location)
+		second.report(office.Led{Key: key, Epoch: 9, Location: later})
 		expect("the second, told later", second.assignments.Current(), later)
 	})
 }

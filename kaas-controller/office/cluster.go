@@ -29,7 +29,7 @@ func (o *Controller) cluster(all []table, now time.Time) balancer.Cluster {
 		first := len(owners)
 		for p := range t.next {
 			row := &t.next[p]
-			volume := row.Home().Volume
+			volume := row.Location().Volume
 			if _, known := eligible[volume]; !known {
 				eligible[volume] = o.eligible(volume)
 			}

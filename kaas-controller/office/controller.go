@@ -170,7 +170,7 @@ func (o *Controller) decide(ctx context.Context, now time.Time) error {
 	}
 	o.changed = false
 	change := o.plan(present, now)
-	// Arrivals are the partitions that brokers report in a new home.
+	// Arrivals are the partitions that brokers report in a new location.
 	arrived := o.arrivals(present, now)
 	o.mu.Unlock() // the store notifies subscribers, which may call this Controller
 

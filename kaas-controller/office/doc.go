@@ -11,7 +11,7 @@
 // The package uses these terms:
 //
 //   - A slot is a partition of the coordinator, which stores groups, offsets and transactions.
-//   - A home is the volume that stores a partition, and a copy number that rises with each move
+//   - A location is the volume that stores a partition, and a copy number that rises with each move
 //     between volumes.
 //   - A fenced broker counts as dead, and loses all its partitions.
 //   - A standby is a live broker that leads only if no better one is available; see rank.

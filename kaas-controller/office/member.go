@@ -40,9 +40,9 @@ func Slot(number int32) Key { return assignment.SlotKey(number) }
 type Led struct {
 	Key
 	Epoch int32 // the leader epoch of that claim
-	// Home is where the partition is stored. A higher copy number than the assignment's means that
+	// Location is where the partition is stored. A higher copy number than the assignment's means that
 	// the partition has moved. It is zero for slots.
-	Home assignment.Home
+	Location assignment.Location
 }
 
 // Report is a broker's state. The broker sends it after each change, and otherwise each second.

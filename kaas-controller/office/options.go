@@ -26,9 +26,9 @@ type Options struct {
 	// Refuses reports whether an address refuses a connection, which means that no process listens
 	// there. nil: the function Refuses of this package.
 	Refuses func(ctx context.Context, address string) bool
-	// Arrived is called with partitions that brokers lead in a home with a higher copy number than
+	// Arrived is called with partitions that brokers lead in a location with a higher copy number than
 	// the assignment has: they have been moved to another volume, and the callee must record that.
-	// It must not block. It is called again each second until the assignment has the new home. nil:
+	// It must not block. It is called again each second until the assignment has the new location. nil:
 	// partitions are never moved.
 	Arrived func([]Led)
 	// Sizes is called with each Report.Sizes that is not empty. It must not block. May be nil.

@@ -133,7 +133,7 @@ func (o *Controller) assign(all []table, now time.Time) {
 			row.Assigned = m.To
 			row.Pinned = m.Reason == balancer.Pinned
 			row.Load = max(row.Load, o.brokers[m.From].loadBeforeFailure(t.key(m.Partition)))
-			o.recordMove(t, m.Partition, o.reason(m, row.Home().Volume), now)
+			o.recordMove(t, m.Partition, o.reason(m, row.Location().Volume), now)
 		}
 		former := o.formerAfter(m, &c)
 		if row.Moved != nil && row.Moved.Former != former {

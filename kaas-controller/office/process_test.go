@@ -162,7 +162,7 @@ func (p *process) report(applied *assignment.Assignment) office.Report {
 	}
 	for key, c := range p.world.claims {
 		if c.holder == p {
-			r.Led = append(r.Led, office.Led{Key: key, Epoch: c.epoch, Home: p.world.homes[key]})
+			r.Led = append(r.Led, office.Led{Key: key, Epoch: c.epoch, Location: p.world.locations[key]})
 		}
 	}
 	slices.SortFunc(r.Led, func(a, b office.Led) int {

@@ -80,16 +80,16 @@ type world struct {
 	assignments *memoryStore
 	work        sync.WaitGroup
 
-	mu      sync.Mutex
-	active  *office.Controller
-	resign  func() // ends the term
-	result  error  // of its Run, when it has ended
-	options office.Options
-	claims  map[assignment.Key]claim
-	homes   map[assignment.Key]assignment.Home // of partitions that were moved
-	brokers map[int32]*process                 // the newest of each node id
-	started []*process                         // all of them
-	ctx     context.Context                    // of the test
+	mu        sync.Mutex
+	active    *office.Controller
+	resign    func() // ends the term
+	result    error  // of its Run, when it has ended
+	options   office.Options
+	claims    map[assignment.Key]claim
+	locations map[assignment.Key]assignment.Location // of partitions that were moved
+	brokers   map[int32]*process                     // the newest of each node id
+	started   []*process                             // all of them
+	ctx       context.Context                        // of the test
 }
 
 type claim struct {
@@ -104,7 +104,7 @@ const slots = 4
 func newWorld(t *testing.T, topics, brokers int) *world {
 	w := &world{
 		t: t, ctx: t.Context(), assignments: &memoryStore{t: t, current: assignment.Empty(), watchers: map[*chan<- struct{}]chan<- struct{}{}},
-		claims: map[assignment.Key]claim{}, homes: map[assignment.Key]assignment.Home{}, brokers: map[int32]*process{},
+		claims: map[assignment.Key]claim{}, locations: map[assignment.Key]assignment.Location{}, brokers: map[int32]*process{},
 	}
 	w.assignments.Tell(func(d *assignment.Draft) { d.SetSlots(unled(slots)) })
 	for i := range topics {

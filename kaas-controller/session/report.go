@@ -18,17 +18,17 @@ import (
 type led map[assignment.Key]leadership
 
 type leadership struct {
-	epoch int32
-	home  assignment.Home // see unmoved
+	epoch    int32
+	location assignment.Location // see unmoved
 }
 
-// unmoved is the default home, which reports omit. A partition is there unless it was placed
-// elsewhere or has moved. Slots have no home.
-func unmoved(key assignment.Key) assignment.Home {
+// unmoved is the default location, which reports omit. A partition is there unless it was placed
+// elsewhere or has moved. Slots have no location.
+func unmoved(key assignment.Key) assignment.Location {
 	if key.IsSlot() {
-		return assignment.Home{}
+		return assignment.Location{}
 	}
-	return assignment.Home{Volume: assignment.DefaultVolume}
+	return assignment.Location{Volume: assignment.DefaultVolume}
 }
 
 // encode writes a report as the difference to the last one, and remembers it.
@@ -40,7 +40,7 @@ func (known led) encode(r office.Report) *controllerv1.Report {
 		Standby:        string(r.Standby), Probes: mapAll(r.Probes, encodeProbe), Evidence: encodeEvidence(r.Evidence),
 	}
 	for _, l := range r.Led {
-		now := leadership{l.Epoch, l.Home}
+		now := leadership{l.Epoch, l.Location}
 		if before, found := known[l.Key]; found && before == now {
 			continue
 		}
@@ -48,8 +48,8 @@ func (known led) encode(r office.Report) *controllerv1.Report {
 		m.Led = appendLed(m.Led, l.Key)
 		last := m.Led[len(m.Led)-1]
 		last.Epochs = append(last.Epochs, l.Epoch)
-		if l.Home != unmoved(l.Key) {
-			last.Homes = append(last.Homes, &controllerv1.Home{Partition: l.Partition, Volume: l.Home.Volume, Copy: l.Home.Copy})
+		if l.Location != unmoved(l.Key) {
+			last.Homes = append(last.Homes, &controllerv1.Home{Partition: l.Partition, Volume: l.Location.Volume, Copy: l.Location.Copy})
 		}
 	}
 	if len(known) == len(r.Led) {
@@ -111,13 +111,13 @@ func (r *reports) decode(m *controllerv1.Report) (office.Report, error) {
 			key := assignment.Key{Topic: topic, Partition: partition}
 			r.known[key] = leadership{row.GetEpochs()[i], unmoved(key)}
 		}
-		for _, home := range row.GetHomes() {
-			key := assignment.Key{Topic: topic, Partition: home.GetPartition()}
+		for _, location := range row.GetHomes() {
+			key := assignment.Key{Topic: topic, Partition: location.GetPartition()}
 			l, found := r.known[key]
 			if !found {
 				return office.Report{}, fmt.Errorf("%w: partition %d is reported with a volume, but not as led", errMessage, key.Partition)
 			}
-			l.home = assignment.Home{Volume: home.GetVolume(), Copy: home.GetCopy()}
+			l.location = assignment.Location{Volume: location.GetVolume(), Copy: location.GetCopy()}
 			r.known[key] = l
 		}
 	}
@@ -146,7 +146,7 @@ func (r *reports) decode(m *controllerv1.Report) (office.Report, error) {
 func (r *reports) list() {
 	r.all = r.all[:0]
 	for key, l := range r.known {
-		r.all = append(r.all, office.Led{Key: key, Epoch: l.epoch, Home: l.home})
+		r.all = append(r.all, office.Led{Key: key, Epoch: l.epoch, Location: l.location})
 	}
 }
 

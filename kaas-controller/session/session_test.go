@@ -117,7 +117,7 @@ func TestReportsArriveWhole(t *testing.T) {
 					if random.IntN(3) > 0 {
 						l := office.Led{Key: assignment.Key{Topic: id, Partition: partition}, Epoch: random.Int32N(3)}
 						if id != uuid.Nil {
-							l.Home = assignment.Home{Volume: []string{assignment.DefaultVolume, "bulk"}[random.IntN(2)], Copy: random.Int32N(2)}
+							l.Location = assignment.Location{Volume: []string{assignment.DefaultVolume, "bulk"}[random.IntN(2)], Copy: random.Int32N(2)}
 						}
 						all = append(all, l)
 					}

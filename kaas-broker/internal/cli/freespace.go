@@ -233,7 +233,7 @@ func (f *freeSpaceFlags) check(c *config.Config, topics []freespace.Topic) error
 			"--force deletes it anyway", t.Name, known(t.Exclusive))
 	}
 	for _, partition := range t.Partitions {
-		name := partition.Home().Volume
+		name := partition.Location().Volume
 		if !slices.ContainsFunc(c.AllVolumes(), func(v config.Volume) bool { return v.Name == name }) {
 			return fmt.Errorf("topic %s is stored on the volume %s: add it to --log-dirs", t.Name, name)
 		}

@@ -109,7 +109,7 @@ func (s *scene) expectMoveBy(leader int) {
 			target := view.Volumes[1-i].Name
 			refused := view.Send(ctx, client, volume.Partitions[at:at+1], map[logdirs.Place]string{place: target})
 			time.Sleep(5 * time.Second)
-			if topic, _ := s.assignment().Named("orders"); topic.Partitions[place.Index].Home().Volume != target {
+			if topic, _ := s.assignment().Named("orders"); topic.Partitions[place.Index].Location().Volume != target {
 				s.t.Errorf("the partition has not moved to %s: %v", target, refused)
 			}
 			return

@@ -57,7 +57,7 @@ func (s *Single) ConfigureOwnership(o *ownership.Options) {
 	}
 	o.CheckAssigned = s.options.Stores.Claim.Check
 	o.Arrived = func(ctx context.Context, led office.Led) error {
-		return s.governor.controller.Topics().Arrived(ctx, led.Topic, led.Partition, led.Home)
+		return s.governor.controller.Topics().Arrived(ctx, led.Topic, led.Partition, led.Location)
 	}
 	o.Fenced = func(label string, err error) { s.fence(fmt.Errorf("partition %s: %w", label, err)) }
 }

@@ -121,7 +121,7 @@ func (c *Cluster) segmentTargets(onlyLast bool) (all []target) {
 
 func (c *Cluster) batchesOf(topic *assignment.Topic, index int32) (all []target) {
 	p := &topic.Partitions[index]
-	t := target{volume: p.Home().Volume, node: int(p.Leader), partition: partitionName{topic.Name, index}}
+	t := target{volume: p.Location().Volume, node: int(p.Leader), partition: partitionName{topic.Name, index}}
 	t.dir = topicdir.PartitionPath(topicdir.Topic{Name: topic.Name, ID: topic.ID}, index, storage.Epoch(p.Copy))
 	for _, t.file = range c.list(t.volume, t.dir, ".log") {
 		data := c.synced(t.volume, t.dir, t.file)

@@ -39,7 +39,7 @@ func playHungVolume(t *testing.T, seed uint64) {
 	slowest := map[string]time.Duration{}
 	ctx, stop := context.WithCancel(context.Background())
 	for i := range topic.Partitions {
-		volume := topic.Partitions[i].Home().Volume
+		volume := topic.Partitions[i].Location().Volume
 		on[volume]++
 		work.Go(func() {
 			// One client each: a request that is about both would wait for the volume that hangs.

@@ -120,7 +120,7 @@ func TestGroupMistakesAreFound(t *testing.T) {
 func TestUnassignedTakeoverIsFound(t *testing.T) {
 	bubble.Finds(t, 2, map[string]bubble.Change{"a new leader does not check its assignment": {
 		File: "../../internal/leader/ownership/takeovers.go",
-		Old:  "return m.checkAssigned(e.key, at, t.home)",
+		Old:  "return m.checkAssigned(e.key, at, t.location)",
 		New:  "return nil",
 	}}, playFrozenNewLeader)
 }

@@ -32,7 +32,7 @@ func (c *Cluster) relocate(t Trouble) {
 	for _, topic := range a.Topics() {
 		for i := range topic.Partitions {
 			to, chance := t.Volume, c.choice(topic.Name, i)
-			switch home := topic.Partitions[i].Home().Volume; {
+			switch home := topic.Partitions[i].Location().Volume; {
 			case topic.State != assignment.Live, t.Kind == MoveSome && chance%2 == 0:
 				continue
 			case t.Kind == DrainVolume && home != t.Volume:
@@ -124,7 +124,7 @@ func (c *Cluster) moves() (moved int, late []string, err error) {
 				moved++
 			}
 			if p.Target != "" {
-				late = append(late, fmt.Sprintf("%s-%d from %s to %s", topic.Name, i, p.Home().Volume, p.Target))
+				late = append(late, fmt.Sprintf("%s-%d from %s to %s", topic.Name, i, p.Location().Volume, p.Target))
 			}
 		}
 	}

@@ -161,7 +161,7 @@ func (r *scenarioRun) observeAssignment() {
 	}
 	layout := fmt.Sprint("controller ", a.Controller, ";")
 	for i, p := range a.Topics()[0].Partitions {
-		layout += fmt.Sprintf(" %.1s%d", p.Home().Volume, p.Assigned)
+		layout += fmt.Sprintf(" %.1s%d", p.Location().Volume, p.Assigned)
 		if p.Assigned != r.seen.Topics()[0].Partitions[i].Assigned {
 			r.result.moves++
 		}

@@ -128,7 +128,7 @@ func drawSickness(random *rand.Rand, of *service) *sickness {
 	used := []string{testcluster.Data, testcluster.ClusterDir}
 	for _, p := range of.topic().Partitions {
 		if int(p.Leader) == s.node {
-			used = append(used, p.Home().Volume)
+			used = append(used, p.Location().Volume)
 		}
 	}
 	s.volume = used[random.IntN(len(used))]

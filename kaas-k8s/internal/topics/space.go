@@ -22,7 +22,7 @@ func (f fault) isAboutSpace() bool { return f.refusesRecords() || f.why == reaso
 // mirror.
 func lacksSpace(t *assignment.Topic, p decl.Problem) bool {
 	if p.Kind == decl.VolumeFull {
-		return slices.ContainsFunc(t.Partitions, func(row assignment.Partition) bool { return row.Home().Volume == p.Volume })
+		return slices.ContainsFunc(t.Partitions, func(row assignment.Partition) bool { return row.Location().Volume == p.Volume })
 	}
 	return p.Prefix != "" && strings.HasPrefix(t.Name, p.Prefix) && !t.Mirror.Follows()
 }

@@ -45,7 +45,7 @@ func tellVolumes(status *v1alpha1.KafkaTopicStatus, row *assignment.Topic, outsi
 	status.VolumeAssignments, status.PartitionsToMove, status.PartitionsOutsideSpec = make(map[string]string, len(row.Partitions)), 0, int32(outside)
 	volumes := map[string]bool{}
 	for i := range row.Partitions {
-		volume := row.Partitions[i].Home().Volume
+		volume := row.Partitions[i].Location().Volume
 		volumes[volume] = true
 		status.VolumeAssignments[strconv.Itoa(i)] = volume
 		if headedFor(&row.Partitions[i]) != volume {
@@ -58,7 +58,7 @@ func tellVolumes(status *v1alpha1.KafkaTopicStatus, row *assignment.Topic, outsi
 // missing is a volume that a topic lies on and that is not there; empty: there is none.
 func (p pool) missing(row *assignment.Topic) string {
 	for i := range row.Partitions {
-		volume := row.Partitions[i].Home().Volume
+		volume := row.Partitions[i].Location().Volume
 		if _, known := p.member(volume); !known {
 			return volume
 		}
@@ -75,7 +75,7 @@ func bindingSentence(err error) string {
 }
 
 // headedFor is the volume that a partition lies on when nothing moves any more.
-func headedFor(p *assignment.Partition) string { return cmp.Or(p.Target, p.Home().Volume) }
+func headedFor(p *assignment.Partition) string { return cmp.Or(p.Target, p.Location().Volume) }
 
 // planMove asks for the partitions that are not on their way to the volume which the resource
 // names.
@@ -107,7 +107,7 @@ func (p pool) aboutMove(o *v1alpha1.KafkaTopic, row *assignment.Topic) (why reas
 	switch {
 	case !asked:
 		return "", ""
-	case !slices.ContainsFunc(row.Partitions, func(p assignment.Partition) bool { return p.Home().Volume != volume || headedFor(&p) != volume }):
+	case !slices.ContainsFunc(row.Partitions, func(p assignment.Partition) bool { return p.Location().Volume != volume || headedFor(&p) != volume }):
 		return reasonMoved, fmt.Sprintf("all partitions are on the volume %s: remove the annotation %s", volume, MigrateAnnotation)
 	case !known:
 		return reasonInvalidBinding, fmt.Sprintf("there is no volume %q: correct the annotation %s. There are %s", volume, MigrateAnnotation, p)

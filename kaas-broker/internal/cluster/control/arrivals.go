@@ -35,8 +35,8 @@ func (a arrivals) record(ctx context.Context, store *metastore.Store, log zerolo
 		var changes sync.WaitGroup // they share one write of the assignment
 		for _, led := range moved {
 			changes.Go(func() {
-				if err := store.Arrived(ctx, led.Topic, led.Partition, led.Home); err != nil {
-					log.Debug().Err(err).Stringer("topic", led.Topic).Int32("partition", led.Partition).Str("volume", led.Home.Volume).
+				if err := store.Arrived(ctx, led.Topic, led.Partition, led.Location); err != nil {
+					log.Debug().Err(err).Stringer("topic", led.Topic).Int32("partition", led.Partition).Str("volume", led.Location.Volume).
 						Msg("the new volume of a partition could not be recorded, which is tried again")
 				}
 			})

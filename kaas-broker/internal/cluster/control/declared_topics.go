@@ -85,7 +85,7 @@ func (t DeclaredTopics) Size(ctx context.Context, topic *assignment.Topic) (int6
 func (t DeclaredTopics) Move(ctx context.Context, topic *assignment.Topic, volume string) error {
 	var targets []metastore.Target
 	for i := range topic.Partitions {
-		if p := &topic.Partitions[i]; cmp.Or(p.Target, p.Home().Volume) != volume {
+		if p := &topic.Partitions[i]; cmp.Or(p.Target, p.Location().Volume) != volume {
 			targets = append(targets, metastore.Target{Topic: topic.Name, Partition: int32(i), Volume: volume})
 		}
 	}

@@ -141,7 +141,7 @@ func (a *attempt) prepare(ctx context.Context) error {
 	a.reportf("creating its directories")
 	partitions := map[string]int{}
 	for _, l := range a.chosen {
-		partitions[l.Home.Volume]++
+		partitions[l.Location.Volume]++
 	}
 	return a.onRoots(ctx, func(roots snapshots.Roots) error {
 		for _, v := range a.online {

@@ -80,7 +80,7 @@ func (m *Manager) checkClone(ctx context.Context, request adminapi.CloneTopic) (
 		}
 		volumes := make([]string, len(row.Partitions))
 		for i := range volumes {
-			volumes[i] = row.Partitions[i].Home().Volume
+			volumes[i] = row.Partitions[i].Location().Volume
 		}
 		return int32(len(volumes)), m.checkTarget(ctx, newClone(request, row, volumes))
 	}

@@ -72,13 +72,13 @@ func (a *attempt) linkedAssignment() *assignment.Assignment {
 			return
 		}
 		row.Epoch = max(row.Epoch, l.Epoch)
-		if !k.IsSlot() && l.Home != row.Home() {
-			row.Volume, row.Copy = l.Home.Volume, l.Home.Copy
+		if !k.IsSlot() && l.Location != row.Location() {
+			row.Volume, row.Copy = l.Location.Volume, l.Location.Copy
 		}
 		if row.Volume == assignment.DefaultVolume {
 			row.Volume = ""
 		}
-		if row.Target == l.Home.Volume {
+		if row.Target == l.Location.Volume {
 			row.Target = ""
 		}
 	}

@@ -98,10 +98,10 @@ func (m *Manager) openPartition(topic uuid.UUID, index int32) (vfs.Dir, error) {
 	if !known || row.State == assignment.Deleting || index < 0 || int(index) >= len(row.Partitions) {
 		return nil, errNoPartition
 	}
-	home := row.Partitions[index].Home()
-	v, err := m.Stores.Volumes.Volume(home.Volume)
+	location := row.Partitions[index].Location()
+	v, err := m.Stores.Volumes.Volume(location.Volume)
 	if err != nil {
 		return nil, err
 	}
-	return topicdir.OpenPartition(v, topicdir.Topic{Name: row.Name, ID: row.ID}, index, storage.Epoch(home.Copy))
+	return topicdir.OpenPartition(v, topicdir.Topic{Name: row.Name, ID: row.ID}, index, storage.Epoch(location.Copy))
 }

@@ -84,7 +84,7 @@ func (a *attempt) choose(current *assignment.Assignment, from reports) (chosen m
 	}
 	chosen = make(map[assignment.Key]leadership, len(newest))
 	need := func(k assignment.Key, topic string, row assignment.Partition) {
-		if l, led := newest[k]; led && a.isOnline(l.Home.Volume) {
+		if l, led := newest[k]; led && a.isOnline(l.Location.Volume) {
 			chosen[k] = l
 		} else {
 			lacking = append(lacking, partition{k, fmt.Sprintf("%s-%d", topic, k.Partition), row})
@@ -141,7 +141,7 @@ func (a *attempt) whyOffline(p partition, surveys reports, failed failures) stri
 			return r.Offline[i].Reason
 		}
 	}
-	switch volume := p.row.Home().Volume; {
+	switch volume := p.row.Location().Volume; {
 	case !a.isOnline(volume):
 		return fmt.Sprintf("the active controller cannot use volume %s", volume)
 	case failed[p.row.Assigned] != nil:

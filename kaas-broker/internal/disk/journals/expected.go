@@ -23,7 +23,7 @@ func IsExpected(a *assignment.Assignment, volume, partition string) bool {
 	}
 	topic := topicdir.Topic{Name: row.Name, ID: row.ID}
 	for i, p := range row.Partitions {
-		if home := p.Home(); home.Volume == volume && topicdir.PartitionPath(topic, int32(i), storage.Epoch(home.Copy)) == partition {
+		if location := p.Location(); location.Volume == volume && topicdir.PartitionPath(topic, int32(i), storage.Epoch(location.Copy)) == partition {
 			return true
 		}
 	}

@@ -94,20 +94,20 @@ func (u *Unbinder) each(ctx context.Context, all []partition, needsTakeover take
 
 // unbind follows the partition to its present directory: a move may not be recorded yet.
 func (u *Unbinder) unbind(ctx context.Context, p partition, began time.Time, needsTakeover takeoverTest) error {
-	for home := p.row.Home(); ; {
-		err := u.unbindIn(ctx, p, home, began, needsTakeover)
+	for at := p.row.Location(); ; {
+		err := u.unbindIn(ctx, p, at, began, needsTakeover)
 		moved, hasMoved := errors.AsType[*storage.MovedError](err)
-		if !hasMoved || int32(moved.Epoch) <= home.Copy {
+		if !hasMoved || int32(moved.Epoch) <= at.Copy {
 			return err
 		}
-		home = assignment.Home{Volume: moved.Volume, Copy: int32(moved.Epoch)}
+		at = assignment.Location{Volume: moved.Volume, Copy: int32(moved.Epoch)}
 	}
 }
 
-func (u *Unbinder) unbindIn(ctx context.Context, p partition, home assignment.Home, began time.Time, needsTakeover takeoverTest) error {
-	o, err := u.takeOptions(p, home)
+func (u *Unbinder) unbindIn(ctx context.Context, p partition, at assignment.Location, began time.Time, needsTakeover takeoverTest) error {
+	o, err := u.takeOptions(p, at)
 	if err != nil {
-		if known, unread := u.Store.Cluster.VolumeKnown(home.Volume); unread == nil && !known && home.Volume != assignment.DefaultVolume {
+		if known, unread := u.Store.Cluster.VolumeKnown(at.Volume); unread == nil && !known && at.Volume != assignment.DefaultVolume {
 			return nil // the volume has been given up
 		}
 		return err
@@ -150,21 +150,21 @@ func isUnbound(v *storage.Volume, location string) bool {
 	return err == nil && journal == ""
 }
 
-func (u *Unbinder) takeOptions(p partition, home assignment.Home) (o storage.TakeOptions, err error) {
+func (u *Unbinder) takeOptions(p partition, at assignment.Location) (o storage.TakeOptions, err error) {
 	o = storage.TakeOptions{
 		Label: p.String(), Config: preservingConfig(), MinEpoch: u.MinEpoch,
 		// Asked after the claim: a topic that is restored later gets a higher epoch than this one.
 		Entitled: func() error { return errors.Join(u.Check(), u.unchanged(p)) },
 	}
-	o.Path = topicdir.PartitionPath(topicdir.Topic{Name: p.topic.Name, ID: p.topic.ID}, p.key.Partition, storage.Epoch(home.Copy))
-	o.Volume, err = u.Store.Volumes.Volume(home.Volume)
+	o.Path = topicdir.PartitionPath(topicdir.Topic{Name: p.topic.Name, ID: p.topic.ID}, p.key.Partition, storage.Epoch(at.Copy))
+	o.Volume, err = u.Store.Volumes.Volume(at.Volume)
 	return o, err
 }
 
-// unchanged fails if the topic's state or the partition's home is not what it was.
+// unchanged fails if the topic's state or the partition's location is not what it was.
 func (u *Unbinder) unchanged(p partition) error {
 	now, found := u.Current().Topic(p.topic.ID)
-	if !found || now.State != p.topic.State || now.Partitions[p.key.Partition].Home() != p.row.Home() {
+	if !found || now.State != p.topic.State || now.Partitions[p.key.Partition].Location() != p.row.Location() {
 		return errors.New("its topic was changed meanwhile")
 	}
 	return nil

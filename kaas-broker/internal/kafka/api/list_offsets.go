@@ -100,7 +100,7 @@ func (h *Handlers) listOffsets(ctx context.Context, r *protocol.Request, request
 					row.ErrorCode = codeOf(h.offsetsOf(ctx, r, request, topic, partition, row))
 				})
 			case isSearch(partition.Timestamp) && topic.HasPartition(partition.Partition):
-				searches.add(topic.Home(partition.Partition).Volume, func() {
+				searches.add(topic.Location(partition.Partition).Volume, func() {
 					row.ErrorCode = codeOf(h.offsetsOf(lookups, r, request, topic, partition, row))
 				})
 				continue

@@ -127,11 +127,11 @@ func lagOf(m ownership.Move, offsets int64) int64 {
 
 // add writes a partition into the directory where it lies, and into that where it shall lie.
 func (d *logDirs) add(reported *reportedPartition) {
-	home := reported.topic.Home(reported.index).Volume
+	location := reported.topic.Location(reported.index).Volume
 	row := kmsg.NewDescribeLogDirsResponseDirTopicPartition()
 	row.Partition, row.Size = reported.index, reported.size
-	d.addTo(home, reported.topic.Name, row)
-	if target := reported.topic.Targets[reported.index]; target != "" && target != home {
+	d.addTo(location, reported.topic.Name, row)
+	if target := reported.topic.Targets[reported.index]; target != "" && target != location {
 		row.Size, row.OffsetLag, row.IsFuture = reported.copied, reported.lag, true
 		d.addTo(target, reported.topic.Name, row)
 	}

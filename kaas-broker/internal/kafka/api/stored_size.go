@@ -52,8 +52,8 @@ func (h *Handlers) measure(ctx context.Context, all []*reportedPartition, dirs *
 	unled := map[string][]*reportedPartition{}
 	count := 0
 	for _, reported := range all {
-		if home := reported.topic.Home(reported.index).Volume; reported.size == unknownSize && dirs.open[home] != nil {
-			unled[home] = append(unled[home], reported)
+		if location := reported.topic.Location(reported.index).Volume; reported.size == unknownSize && dirs.open[location] != nil {
+			unled[location] = append(unled[location], reported)
 			count++
 		}
 	}
@@ -107,6 +107,6 @@ func survey(ctx context.Context, volume *storage.Volume, partitions []*reportedP
 // storedSize is the bytes of a partition's records by its files.
 func storedSize(volume *storage.Volume, topic *catalog.Topic, index int32) (int64, error) {
 	of := topicdir.Topic{Name: topic.Name, ID: topic.ID, Partitions: topic.Partitions}
-	segments, err := metastore.StoredSegments(volume, of, index, topic.Home(index))
+	segments, err := metastore.StoredSegments(volume, of, index, topic.Location(index))
 	return segments.Bytes, err
 }

@@ -10,17 +10,17 @@ import (
 // arrivalRetry is the time between two attempts to have moves recorded.
 const arrivalRetry = time.Second
 
-// tellArrivals runs until ctx ends. It passes the new home of each moved partition to
-// Options.Arrived, and repeats that until the catalog shows the home. Until then, each new leader
+// tellArrivals runs until ctx ends. It passes the new location of each moved partition to
+// Options.Arrived, and repeats that until the catalog shows the location. Until then, each new leader
 // opens the old directory first, and is redirected. Without Options.Arrived, the controller learns
-// the home from this broker's reports.
+// the location from this broker's reports.
 func (m *Manager) tellArrivals(ctx context.Context) {
 	if m.options.Arrived == nil {
 		return
 	}
 	failures := 0 // in a row; only the first is logged
 	for {
-		var again <-chan time.Time // stays nil if every home is recorded
+		var again <-chan time.Time // stays nil if every location is recorded
 		for _, led := range m.unrecorded() {
 			again = time.After(arrivalRetry)
 			err := m.options.Arrived(ctx, led)
@@ -31,33 +31,35 @@ func (m *Manager) tellArrivals(ctx context.Context) {
 			failures++
 			if failures == 1 {
 				m.options.Logger.Warn().Ctx(ctx).Err(err).Stringer("topic", led.Topic).Int32("partition", led.Partition).
-					Str("volume", led.Home.Volume).Msg("the new volume of a partition could not be recorded, which is tried again; its data is safe")
+					Str("volume", led.Location.Volume).Msg("the new volume of a partition could not be recorded, which is tried again; its data is safe")
 			}
 		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-m.moved: // a leadership has begun in a home that the catalog lacks
+		case <-m.moved: // a leadership has begun in a location that the catalog lacks
 		case <-again:
 		}
 	}
 }
 
-// unrecorded lists the led partitions whose new home is not in the catalog yet.
+// unrecorded lists the led partitions whose new location is not in the catalog yet.
 func (m *Manager) unrecorded() []office.Led {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var led []office.Led
 	for k, e := range m.entries {
 		if e.isUnrecorded() {
-			led = append(led, office.Led{Key: k, Epoch: int32(e.partition.Epoch()), Home: e.leadership.home})
+			led = append(led, office.Led{Key: k, Epoch: int32(e.partition.Epoch()), Location: e.leadership.location})
 		}
 	}
 	return led
 }
 
-// isUnrecorded reports whether the partition is led in a newer home than the catalog has.
-func (e *entry) isUnrecorded() bool { return e.led() && e.leadership.home.Copy > e.place.home().Copy }
+// isUnrecorded reports whether the partition is led in a newer location than the catalog has.
+func (e *entry) isUnrecorded() bool {
+	return e.led() && e.leadership.location.Copy > e.place.location().Copy
+}
 
 // wake sends to a channel with a buffer of one, unless it has been woken already.
 func wake(ch chan<- struct{}) {

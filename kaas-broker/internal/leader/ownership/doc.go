@@ -15,9 +15,9 @@
 //   - A slot is a partition of the coordinator, which stores groups, offsets and transactions.
 //   - A takeover opens a partition as its leader, and fences any former leader. In a handover, the
 //     former leader first closes the partition cleanly.
-//   - A home is the location of a partition's directory: a volume and a copy number. The number is
+//   - A location is the place of a partition's directory: a volume and a copy number. The number is
 //     0 until the first move, and then the epoch of the leader that moved the partition.
-//   - A move copies a partition to another volume, and gives it a new home.
+//   - A move copies a partition to another volume, and gives it a new location.
 //   - A refused volume has been taken out of service as unsafe, for example because it does not
 //     fence. Unlike other offline volumes, it does not come back while the process runs.
 //   - The plan says which broker of a cluster should lead each partition; see Plan.

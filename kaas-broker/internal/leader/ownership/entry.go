@@ -24,13 +24,13 @@ type entry struct {
 	since     time.Time // when requests began to wait; restarts after Plan.Vacate; zero once open
 	gone      bool      // the manager has dropped the entry; see endLocked
 
-	// Where its files are. home is ahead of place while the catalog has not recorded a move. A
-	// takeover that fails in an older home is queued again for the newer one, and has then already
+	// Where its files are. location is ahead of place while the catalog has not recorded a move. A
+	// takeover that fails in an older location is queued again for the newer one, and has then already
 	// asked the former leader for a handover.
-	place    place           // what the catalog says of it
-	home     assignment.Home // the newest directory that the assignment or a volume has reported
-	followed bool            // the takeover was queued again for home, and skips Plan.Vacate
-	move     move            // to another volume
+	place    place               // what the catalog says of it
+	location assignment.Location // the newest directory that the assignment or a volume has reported
+	followed bool                // the takeover was queued again for location, and skips Plan.Vacate
+	move     move                // to another volume
 
 	// Its takeover.
 	state     queueState  // whether a takeover is queued, and how urgently
@@ -55,10 +55,10 @@ type entry struct {
 // leadership is one period in which this broker leads a partition. It is created before the
 // takeover, because the engine may report its end before the takeover has returned the partition.
 type leadership struct {
-	home    assignment.Home // the partition's directory during this leadership
-	moved   bool            // it has made its only attempt to move, successful or not; see attempt
-	swept   bool            // a sweep of the partition's former directories has been scheduled
-	lossEnd int64           // the offset after the last one that a planned repair would lose, or 0
+	location assignment.Location // the partition's directory during this leadership
+	moved    bool                // it has made its only attempt to move, successful or not; see attempt
+	swept    bool                // a sweep of the partition's former directories has been scheduled
+	lossEnd  int64               // the offset after the last one that a planned repair would lose, or 0
 
 	inherited inheritedRecords // has its own mutex
 
@@ -83,7 +83,7 @@ type taking struct {
 }
 
 func newEntry(k assignment.Key, label string, at place) *entry {
-	return &entry{key: k, label: label, since: time.Now(), place: at, home: at.home(), wanted: true, changed: make(chan struct{})}
+	return &entry{key: k, label: label, since: time.Now(), place: at, location: at.location(), wanted: true, changed: make(chan struct{})}
 }
 
 // led reports whether the partition is open and its leadership has not ended, as far as is known.

@@ -20,7 +20,7 @@ import (
 //   - Another process may have taken the partition over. A new leader leaves a higher epoch in the
 //     directory. If there is none, the claim was only removed, as by a cleanup of the volume.
 func (m *Manager) yields(at place, t *leadership) bool {
-	onOtherVolume := t.home.Volume != "" && t.home.Volume != assignment.DefaultVolume
+	onOtherVolume := t.location.Volume != "" && t.location.Volume != assignment.DefaultVolume
 	if m.options.Fenced == nil || onOtherVolume {
 		return false
 	}
@@ -29,7 +29,7 @@ func (m *Manager) yields(at place, t *leadership) bool {
 	var state logtool.DirState
 	// The file calls may hang, so aside abandons them at the timeout.
 	err := aside(ctx, func() error {
-		dir, err := at.open(m.options.Volumes.Default(), t.home)
+		dir, err := at.open(m.options.Volumes.Default(), t.location)
 		if err != nil {
 			return err
 		}

@@ -141,9 +141,9 @@ func (m *Manager) reportFailureLocked(e *entry) {
 	switch {
 	case m.options.Failed == nil:
 	case e.partition != nil:
-		m.options.Failed(e.key, e.leadership.home.Volume, e.failure)
+		m.options.Failed(e.key, e.leadership.location.Volume, e.failure)
 	case e.inherited:
-		m.options.Failed(e.key, e.home.Volume, e.failure)
+		m.options.Failed(e.key, e.location.Volume, e.failure)
 	}
 }
 

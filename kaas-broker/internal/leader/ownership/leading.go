@@ -8,7 +8,7 @@ import (
 )
 
 // This file lists what the broker leads, in two forms. Leading has only the partitions of topics,
-// named as clients name them. Leadership also has the slots, and the home of each partition, as a
+// named as clients name them. Leadership also has the slots, and the location of each partition, as a
 // snapshot needs them. Both leave out a partition whose takeover is still running, or whose
 // leadership is known to have ended.
 
@@ -53,7 +53,7 @@ func (m *Manager) LeadingChanged() <-chan struct{} { return m.leading }
 type Leadership struct {
 	Key       assignment.Key
 	Topic     string // empty for a coordinator partition
-	Home      assignment.Home
+	Location  assignment.Location
 	Partition *storage.Partition
 }
 
@@ -66,7 +66,7 @@ func (m *Manager) Leaderships() []Leadership {
 		if !e.led() {
 			continue
 		}
-		l := Leadership{Key: k, Home: e.leadership.home, Partition: e.partition}
+		l := Leadership{Key: k, Location: e.leadership.location, Partition: e.partition}
 		if at, is := e.place.(topicPlace); is {
 			l.Topic = at.topic.Name
 		}

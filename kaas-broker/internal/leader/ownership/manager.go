@@ -81,7 +81,7 @@ type Options struct {
 	// wait for; see broker.Options.OnLeaderChange. It must not block. May be nil.
 	OnLeaderChange func()
 	// Arrived records that a partition has been moved to another volume. It is called until the
-	// catalog shows that home. nil: the controller records it from the report of Led.
+	// catalog shows that location. nil: the controller records it from the report of Led.
 	Arrived func(context.Context, office.Led) error
 	// Fenced is called when another process has taken over a partition on the default volume. The
 	// manager then leaves the partition to that process. It must not block. nil: the manager takes

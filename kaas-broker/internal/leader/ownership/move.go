@@ -23,7 +23,7 @@ import (
 //   2. A worker of the line (moveWaiting) takes it out, and begins an attempt.
 //   3. try runs the attempt. The engine copies the partition while it is served, leaves a pointer
 //      to the copy in the old directory, and ends the leadership.
-//   4. tried records the outcome. After a success it queues the takeover of the new home, and after
+//   4. tried records the outcome. After a success it queues the takeover of the new location, and after
 //      a failure it starts a backoff.
 //
 // A leadership may copy only once; see attempt. So the attempt after a failed copy is only a
@@ -90,7 +90,7 @@ func (m *Manager) Moves() []Move {
 		if e.move.to == "" || e.partition == nil {
 			continue
 		}
-		one := Move{Topic: k.Topic, Partition: k.Partition, From: e.home.Volume, To: e.move.to, Total: e.partition.Size(), Failure: e.move.failure}
+		one := Move{Topic: k.Topic, Partition: k.Partition, From: e.location.Volume, To: e.move.to, Total: e.partition.Size(), Failure: e.move.failure}
 		if a := e.move.attempt; a != nil {
 			one.Copied = a.copied.Load()
 			one.Total = max(a.total.Load(), one.Total)
@@ -115,7 +115,7 @@ func (v *move) end() {
 // steerMoveLocked makes the move of a partition follow the catalog.
 func (m *Manager) steerMoveLocked(e *entry) {
 	to := e.place.target()
-	if to == e.home.Volume {
+	if to == e.location.Volume {
 		to = "" // it is there, and the catalog does not know yet
 	}
 	if to != e.move.to {
@@ -131,9 +131,11 @@ func (m *Manager) steerMoveLocked(e *entry) {
 }
 
 // mayMove reports whether a move can begin now: the partition is led here, is still assigned here,
-// and the catalog has its present home. If it moved again before the catalog knew of its last move,
+// and the catalog has its present location. If it moved again before the catalog knew of its last move,
 // a new leader would be redirected twice.
-func (e *entry) mayMove() bool { return e.led() && e.wanted && e.place.home() == e.leadership.home }
+func (e *entry) mayMove() bool {
+	return e.led() && e.wanted && e.place.location() == e.leadership.location
+}
 
 // line is where partitions wait to be moved to one volume.
 type line struct {
@@ -182,7 +184,7 @@ func (m *Manager) moveWaiting(l *line) {
 		m.tried(ctx, a, err)
 		a.cancel()
 		close(a.done)
-		// If the leadership has ended, the copy may be the partition's home despite the error. It is
+		// If the leadership has ended, the copy may be the partition's location despite the error. It is
 		// then left to sweep.
 		if err != nil && mayHaveCopied && a.partition.Err() == nil {
 			m.discardCopy(a)
@@ -271,10 +273,10 @@ func (m *Manager) tried(ctx context.Context, a *attempt, err error) {
 	if e.gone || m.closed {
 		return
 	}
-	log := m.options.Logger.With().Str("partition", e.label).Str("from", a.leadership.home.Volume).Str("to", a.to).Logger()
+	log := m.options.Logger.With().Str("partition", e.label).Str("from", a.leadership.location.Volume).Str("to", a.to).Logger()
 	switch {
 	case err == nil:
-		e.home = later(e.home, assignment.Home{Volume: a.to, Copy: int32(a.partition.Epoch())})
+		e.location = later(e.location, assignment.Location{Volume: a.to, Copy: int32(a.partition.Epoch())})
 		e.move = move{}
 		log.Debug().Ctx(ctx).Int64("bytes", a.copied.Load()).Msg("partition has moved to another volume")
 	case errors.Is(err, errRenewed), e.place.target() != a.to:

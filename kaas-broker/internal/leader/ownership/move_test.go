@@ -34,16 +34,16 @@ func (b *bench) send(topic *catalog.Topic, volume string) *catalog.Topic {
 	})
 }
 
-// record puts the home of a partition into the catalog, as the metastore does.
+// record puts the location of a partition into the catalog, as the metastore does.
 func (b *bench) record(_ context.Context, led office.Led) error {
 	topic, _ := b.catalog.Snapshot().ByID(led.Topic)
 	b.change(topic, func(t *catalog.Topic) {
-		t.Homes = slices.Clone(t.Homes)
-		if t.Homes == nil {
-			t.Homes = slices.Repeat([]assignment.Home{{Volume: assignment.DefaultVolume}}, int(t.Partitions))
+		t.Locations = slices.Clone(t.Locations)
+		if t.Locations == nil {
+			t.Locations = slices.Repeat([]assignment.Location{{Volume: assignment.DefaultVolume}}, int(t.Partitions))
 		}
-		t.Homes[led.Partition] = led.Home
-		if t.Targets[led.Partition] == led.Home.Volume {
+		t.Locations[led.Partition] = led.Location
+		if t.Targets[led.Partition] == led.Location.Volume {
 			t.Targets = nil
 		}
 	})
@@ -67,15 +67,15 @@ func (b *bench) places(topic *catalog.Topic) []string {
 	return found
 }
 
-// home is where partition 0 is led once nothing happens any more without time.
-func (b *bench) home(topic *catalog.Topic) assignment.Home {
+// location is where partition 0 is led once nothing happens any more without time.
+func (b *bench) location(topic *catalog.Topic) assignment.Location {
 	synctest.Wait()
 	for _, led := range b.Led() {
 		if led.Key == key(topic, 0) {
-			return led.Home
+			return led.Location
 		}
 	}
-	return assignment.Home{}
+	return assignment.Location{}
 }
 
 // produce appends a record to partition 0 as clients do, which see a retriable error.
@@ -183,8 +183,8 @@ func TestMoveUnderLoad(t *testing.T) {
 			}
 			at.proceed <- struct{}{}
 		}
-		if home := b.home(topic); home != (assignment.Home{Volume: "bulk", Copy: 1}) {
-			t.Errorf("led in %v", home)
+		if location := b.location(topic); location != (assignment.Location{Volume: "bulk", Copy: 1}) {
+			t.Errorf("led in %v", location)
 		}
 		put("after", true)
 		if moves := b.Moves(); len(moves) != 0 {
@@ -260,20 +260,20 @@ func TestFollowsMovesThatTheCatalogDoesNotKnow(t *testing.T) {
 				})
 			}
 			b.send(topic, "bulk")
-			b.home(topic)
+			b.location(topic)
 			must.Succeed(t, b.record(context.Background(), b.Led()[0]))
 			next, _ := b.catalog.Snapshot().ByID(topic.ID)
 			b.send(next, "fast")
-			if home := b.home(topic); home.Volume != "fast" {
-				t.Fatalf("led in %v", home)
+			if location := b.location(topic); location.Volume != "fast" {
+				t.Fatalf("led in %v", location)
 			}
 		})
 		second := newBench(t, first)
 		second.manage(ownership.Options{}, func(b *bench) { b.catalog.Update([]*catalog.Topic{topic}, nil) }, func(b *bench) {
 			began := time.Now()
 			must.Succeed(t, write(t, b.led(topic, 0)))
-			if home := b.home(topic); home.Volume != "fast" || time.Since(began) != 0 {
-				t.Errorf("led in %v after %s", home, time.Since(began))
+			if location := b.location(topic); location.Volume != "fast" || time.Since(began) != 0 {
+				t.Errorf("led in %v after %s", location, time.Since(began))
 			}
 			must.Succeed(t, b.readable(topic, 2))
 		})
@@ -316,8 +316,8 @@ func TestMoveSurvivesADeathAtEachStep(t *testing.T) {
 			next.manage(ownership.Options{Arrived: next.record}, func(b *bench) { b.catalog.Update([]*catalog.Topic{recorded}, nil) }, func(b *bench) {
 				b.led(topic, 0)
 				time.Sleep(time.Minute)
-				if home := b.home(topic); home.Volume != "bulk" {
-					t.Errorf("death at step %d: led in %v", step, home)
+				if location := b.location(topic); location.Volume != "bulk" {
+					t.Errorf("death at step %d: led in %v", step, location)
 				}
 				if err := errors.Join(b.produce(topic), b.readable(topic, 2)); err != nil {
 					t.Errorf("death at step %d: %v", step, err)
@@ -360,8 +360,8 @@ func TestMoveToAFullVolume(t *testing.T) {
 		}
 		bulk.onFile(nil)
 		time.Sleep(5 * time.Minute)
-		if home := b.home(topic); home.Volume != "bulk" {
-			t.Errorf("led in %v", home)
+		if location := b.location(topic); location.Volume != "bulk" {
+			t.Errorf("led in %v", location)
 		}
 		must.Succeed(t, b.readable(topic, 5))
 	})
@@ -384,8 +384,8 @@ func TestTargetChangesDuringTheMove(t *testing.T) {
 				if to == "" {
 					want = assignment.DefaultVolume
 				}
-				if home := b.home(topic); home.Volume != want {
-					t.Errorf("led in %v", home)
+				if location := b.location(topic); location.Volume != want {
+					t.Errorf("led in %v", location)
 				}
 				must.Succeed(t, b.produce(topic))
 				must.Succeed(t, b.readable(topic, 2))
@@ -495,8 +495,8 @@ func TestReleaseDuringTheLastStepOfTheMove(t *testing.T) {
 		close(proceed)
 		must.Succeed(b.t, <-released)
 		p.assign(key(topic, 0), true)
-		if home := b.home(topic); home.Volume != "bulk" {
-			b.t.Errorf("led in %v", home)
+		if location := b.location(topic); location.Volume != "bulk" {
+			b.t.Errorf("led in %v", location)
 		}
 		must.Succeed(b.t, b.readable(topic, 1))
 	})
@@ -516,8 +516,8 @@ func TestLeadershipEndsDuringTheMove(t *testing.T) {
 		b.others["bulk"].onFile(nil)
 		at.proceed <- struct{}{}
 		time.Sleep(time.Second)
-		if home := b.home(topic); home.Volume != "bulk" {
-			t.Errorf("led in %v", home)
+		if location := b.location(topic); location.Volume != "bulk" {
+			t.Errorf("led in %v", location)
 		}
 		must.Succeed(t, b.produce(topic))
 	})
@@ -533,8 +533,8 @@ func TestOfflineVolume(t *testing.T) {
 		time.Sleep(time.Hour)
 		must.Succeed(t, b.produce(topic))
 		b.pool.Replace("bulk", b.others["bulk"].volume, nil)
-		if home := b.home(topic); home.Volume != "bulk" {
-			t.Errorf("led in %v when the target is there", home)
+		if location := b.location(topic); location.Volume != "bulk" {
+			t.Errorf("led in %v when the target is there", location)
 		}
 
 		must.Succeed(t, b.Release(context.Background(), key(topic, 0), b.led(topic, 0).Epoch()))
@@ -569,11 +569,11 @@ func TestOldDirectoryOnAVolumeThatWasOffline(t *testing.T) {
 		topic := b.publish("t", 1)
 		must.Succeed(t, write(t, b.led(topic, 0)))
 		b.send(topic, "bulk")
-		b.home(topic)
+		b.location(topic)
 		known.Store(false)
 		current, _ := b.catalog.Snapshot().ByID(topic.ID)
 		b.send(current, "default")
-		b.home(topic)
+		b.location(topic)
 		b.pool.Replace("bulk", nil, errDisk)
 		known.Store(true)
 		time.Sleep(time.Minute)
@@ -605,8 +605,8 @@ func TestTargetGoesOfflineDuringTheMove(t *testing.T) {
 		bulk.onFile(nil)
 		at.proceed <- struct{}{}
 		b.pool.Replace("bulk", bulk.volume, nil)
-		if home := b.home(topic); home.Volume != "bulk" {
-			t.Errorf("led in %v when the target is back", home)
+		if location := b.location(topic); location.Volume != "bulk" {
+			t.Errorf("led in %v when the target is back", location)
 		}
 		must.Succeed(t, b.readable(topic, 2))
 	})
@@ -617,7 +617,7 @@ func TestHungVolumeHoldsUpNoOther(t *testing.T) {
 		hung := b.publish("hung", 1)
 		must.Succeed(t, write(t, b.led(hung, 0)))
 		b.send(hung, "bulk")
-		b.home(hung)
+		b.location(hung)
 		must.Succeed(t, b.Release(context.Background(), key(hung, 0), 2))
 		gate := make(chan struct{})
 		b.others["bulk"].onFile(func(op vfs.Op) error {

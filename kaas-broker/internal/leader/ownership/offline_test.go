@@ -22,7 +22,7 @@ func TestPartitionsOfAnOfflineVolumeAreCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		engine, err := storage.NewEngine(storage.Options{})
 		must.Succeed(t, err)
-		topic := &catalog.Topic{Name: "t", ID: uuid.New(), Partitions: 3, Homes: []assignment.Home{{Volume: "bulk"}, {Volume: "nowhere"}, {Volume: "bulk"}}}
+		topic := &catalog.Topic{Name: "t", ID: uuid.New(), Partitions: 3, Locations: []assignment.Location{{Volume: "bulk"}, {Volume: "nowhere"}, {Volume: "bulk"}}}
 		all := catalog.New()
 		all.Update([]*catalog.Topic{topic}, nil)
 		m := ownership.New(ownership.Options{Engine: engine, Catalog: all, Volumes: volumes.Fixed([]config.Volume{{Name: "default"}, {Name: "bulk"}}, nil)})

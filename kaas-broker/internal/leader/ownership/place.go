@@ -19,25 +19,26 @@ import (
 // between a partition of a topic (topicPlace) and a slot (slotPlace). A value never changes: an
 // entry gets a new one when the catalog does.
 type place interface {
-	// home is the recorded home of the partition, which may have moved since.
-	home() assignment.Home
+	// location is the recorded location of the partition, which may have moved since.
+	location() assignment.Location
 	// target is the volume that the partition should move to, or empty if it stays.
 	target() string
 	config() storage.Config
-	// volume returns the volume of a home, without waiting for it.
-	volume(home assignment.Home) (*storage.Volume, error)
+	// volume returns the volume of a location, without waiting for it.
+	volume(location assignment.Location) (*storage.Volume, error)
 	// open opens the partition's directory on that volume, and may hang.
-	open(v *storage.Volume, home assignment.Home) (vfs.Dir, error)
+	open(v *storage.Volume, location assignment.Location) (vfs.Dir, error)
 	// replace makes an empty directory in place of a lost one.
-	replace(v *storage.Volume, home assignment.Home) (vfs.Dir, error)
+	replace(v *storage.Volume, location assignment.Location) (vfs.Dir, error)
 	// journal returns the directory that holds the partition's journals, and its path in their
 	// entries: storage.TakeOptions.JournalRoot and Path. With an empty path it uses no journal.
-	journal(home assignment.Home) (root, path string)
-	// left checks whether the partition has left home: it returns a MovedError if the catalog has a
-	// later home by now. The takeover must then stop, even if it has found a directory, because
-	// that may hold an empty log. A controller that froze while it created the partition creates
-	// the directory again when it wakes up, even after a move has removed the original.
-	left(home assignment.Home) error
+	journal(location assignment.Location) (root, path string)
+	// left checks whether the partition has left its location: it returns a MovedError if the
+	// catalog has a later location by now. The takeover must then stop, even if it has found a
+	// directory, because that may hold an empty log. A controller that froze while it created the
+	// partition creates the directory again when it wakes up, even after a move has removed the
+	// original.
+	left(location assignment.Location) error
 }
 
 // topicPlace is a partition of a topic, according to one snapshot of the catalog.
@@ -55,7 +56,7 @@ func labelOf(topic *catalog.Topic, index int32) string {
 	return fmt.Sprintf("%s-%d", topic.Name, index)
 }
 
-func (p topicPlace) home() assignment.Home { return p.topic.Home(p.index) }
+func (p topicPlace) location() assignment.Location { return p.topic.Location(p.index) }
 
 func (p topicPlace) target() string { return p.topic.Targets[p.index] }
 
@@ -84,16 +85,16 @@ func (p topicPlace) remotePrefix() string {
 	return storage.RemotePrefix(p.options.ClusterID, p.topic.Name, p.directories().ID.String(), p.index)
 }
 
-func (p topicPlace) volume(home assignment.Home) (*storage.Volume, error) {
-	return p.options.Volumes.Volume(home.Volume)
+func (p topicPlace) volume(location assignment.Location) (*storage.Volume, error) {
+	return p.options.Volumes.Volume(location.Volume)
 }
 
-func (p topicPlace) open(v *storage.Volume, home assignment.Home) (vfs.Dir, error) {
-	return topicdir.OpenPartition(v, p.directories(), p.index, storage.Epoch(home.Copy))
+func (p topicPlace) open(v *storage.Volume, location assignment.Location) (vfs.Dir, error) {
+	return topicdir.OpenPartition(v, p.directories(), p.index, storage.Epoch(location.Copy))
 }
 
-func (p topicPlace) replace(v *storage.Volume, home assignment.Home) (vfs.Dir, error) {
-	return topicdir.MakeCopy(v, p.directories(), p.index, storage.Epoch(home.Copy))
+func (p topicPlace) replace(v *storage.Volume, location assignment.Location) (vfs.Dir, error) {
+	return topicdir.MakeCopy(v, p.directories(), p.index, storage.Epoch(location.Copy))
 }
 
 // ensureConfigFile writes the topic's settings to the target volume of a move, unless they are
@@ -109,16 +110,16 @@ func (p topicPlace) ensureConfigFile(v *storage.Volume) {
 	}
 }
 
-func (p topicPlace) journal(home assignment.Home) (root, path string) {
-	return "", topicdir.PartitionPath(p.directories(), p.index, storage.Epoch(home.Copy))
+func (p topicPlace) journal(location assignment.Location) (root, path string) {
+	return "", topicdir.PartitionPath(p.directories(), p.index, storage.Epoch(location.Copy))
 }
 
-func (p topicPlace) left(home assignment.Home) error {
+func (p topicPlace) left(location assignment.Location) error {
 	topic, known := p.options.Catalog.Snapshot().ByID(p.topic.ID)
 	if !known || !topic.HasPartition(p.index) {
 		return nil
 	}
-	if now := topic.Home(p.index); now.Copy > home.Copy {
+	if now := topic.Location(p.index); now.Copy > location.Copy {
 		return &storage.MovedError{Volume: now.Volume, Epoch: storage.Epoch(now.Copy)}
 	}
 	return nil
@@ -136,30 +137,30 @@ type slotPlace struct {
 	slot    int
 }
 
-func (p slotPlace) home() assignment.Home {
+func (p slotPlace) location() assignment.Location {
 	if v := p.options.Slots.Volume; v != nil && v != p.options.Volumes.Default() {
-		return assignment.Home{Volume: v.ID()}
+		return assignment.Location{Volume: v.ID()}
 	}
-	return assignment.Home{Volume: assignment.DefaultVolume}
+	return assignment.Location{Volume: assignment.DefaultVolume}
 }
 
 func (p slotPlace) target() string { return "" }
 
 func (p slotPlace) config() storage.Config { return p.options.Slots.Config }
 
-func (p slotPlace) volume(assignment.Home) (*storage.Volume, error) {
+func (p slotPlace) volume(assignment.Location) (*storage.Volume, error) {
 	return cmp.Or(p.options.Slots.Volume, p.options.Volumes.Default()), nil
 }
 
-func (p slotPlace) open(*storage.Volume, assignment.Home) (vfs.Dir, error) {
+func (p slotPlace) open(*storage.Volume, assignment.Location) (vfs.Dir, error) {
 	return p.options.Slots.Open(p.slot)
 }
 
-func (p slotPlace) replace(*storage.Volume, assignment.Home) (vfs.Dir, error) {
+func (p slotPlace) replace(*storage.Volume, assignment.Location) (vfs.Dir, error) {
 	return p.options.Slots.Replace(p.slot)
 }
 
-func (p slotPlace) journal(assignment.Home) (root, path string) {
+func (p slotPlace) journal(assignment.Location) (root, path string) {
 	slots := p.options.Slots
 	if slots.Path == nil {
 		return slots.JournalRoot, ""
@@ -167,4 +168,4 @@ func (p slotPlace) journal(assignment.Home) (root, path string) {
 	return slots.JournalRoot, slots.Path(p.slot)
 }
 
-func (p slotPlace) left(assignment.Home) error { return nil }
+func (p slotPlace) left(assignment.Location) error { return nil }

@@ -82,7 +82,7 @@ func (m *Manager) steerLocked(k assignment.Key, label func() string, at place) *
 		if e.place != at {
 			configureLocked(e, at)
 		}
-		m.updateHomeLocked(e, at.home())
+		m.updateLocationLocked(e, at.location())
 		m.steerMoveLocked(e)
 		m.noteOrphansLocked(e)
 		m.doubtLocked(e)
@@ -249,7 +249,7 @@ func (m *Manager) Led() []office.Led {
 		}
 		one := office.Led{Key: k, Epoch: int32(e.partition.Epoch())}
 		if !k.IsSlot() {
-			one.Home = e.leadership.home
+			one.Location = e.leadership.location
 		}
 		led = append(led, one)
 	}

@@ -24,7 +24,7 @@ const (
 // goal is to spend them first on the partitions that clients are waiting for:
 //
 //  1. slots, partitions that a producer waits for, those whose leadership here has just failed, and
-//     those that have got a new home;
+//     those that have got a new location;
 //  2. those that were busy before a failover;
 //  3. the other partitions of the waiting producers' topics;
 //  4. those that other requests wait for, of which one wide consumer can name thousands;
@@ -250,9 +250,9 @@ func (m *Manager) TakingOver() bool {
 // queueLocked returns the queue of a partition's volume. Each queue has its own workers, so that a
 // hanging volume does not delay takeovers on the others.
 func (m *Manager) queueLocked(e *entry) *queue {
-	q := m.queues[e.home.Volume]
+	q := m.queues[e.location.Volume]
 	if q == nil {
-		q = &queue{volume: e.home.Volume, byTopic: make(map[uuid.UUID][]*entry)}
+		q = &queue{volume: e.location.Volume, byTopic: make(map[uuid.UUID][]*entry)}
 		m.queues[q.volume] = q
 	}
 	return q
@@ -266,7 +266,7 @@ func (m *Manager) nextLocked(q *queue, background bool) *entry {
 		case e == nil:
 			return nil
 		case e.gone: // it was dropped while it was queued
-		case e.home.Volume != q.volume: // its new home became known while it was queued
+		case e.location.Volume != q.volume: // its new location became known while it was queued
 			m.enqueueLocked(e, true)
 		default:
 			return e

@@ -8,13 +8,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// refusal returns an error if the volume of a partition's home is refused, so that nothing may be
+// refusal returns an error if the volume of a partition's location is refused, so that nothing may be
 // acknowledged there. A slot is stored in the cluster directory, which must not be refused either.
-func (m *Manager) refusal(k assignment.Key, home assignment.Home) error {
+func (m *Manager) refusal(k assignment.Key, location assignment.Location) error {
 	if k.IsSlot() {
-		return m.options.Volumes.Refusal(home.Volume, volumes.ClusterDir)
+		return m.options.Volumes.Refusal(location.Volume, volumes.ClusterDir)
 	}
-	return m.options.Volumes.Refusal(home.Volume)
+	return m.options.Volumes.Refusal(location.Volume)
 }
 
 // abandonRefusedLocked ends a leadership on a refused volume. File calls may still succeed there,
@@ -24,7 +24,7 @@ func (m *Manager) abandonRefusedLocked(e *entry) (abandoned bool) {
 	if !e.led() {
 		return false
 	}
-	err := m.refusal(e.key, e.leadership.home)
+	err := m.refusal(e.key, e.leadership.location)
 	if err == nil {
 		return false
 	}
@@ -36,12 +36,12 @@ func (m *Manager) abandonRefusedLocked(e *entry) (abandoned bool) {
 
 // reportUnsafe calls Options.Unsafe if err, the result of a takeover, proves that the file system
 // does not fence. For a slot, that is the file system of the cluster directory.
-func (m *Manager) reportUnsafe(k assignment.Key, home assignment.Home, err error) {
+func (m *Manager) reportUnsafe(k assignment.Key, location assignment.Location, err error) {
 	switch {
 	case m.options.Unsafe == nil || !errors.Is(err, storage.ErrNotFencing):
 	case k.IsSlot():
 		m.options.Unsafe(volumes.ClusterDir, err)
 	default:
-		m.options.Unsafe(home.Volume, err)
+		m.options.Unsafe(location.Volume, err)
 	}
 }

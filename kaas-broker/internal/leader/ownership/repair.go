@@ -164,7 +164,7 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (admina
 	defer cancel()
 	defer context.AfterFunc(m.ctx, cancel)()
 	m.mu.Lock()
-	at, home := e.place, e.home
+	at, location := e.place, e.location
 	since := m.storedEndsSinceLocked(e)
 	var leader *storage.Partition
 	if e.led() {
@@ -175,26 +175,26 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (admina
 	if err != nil {
 		return adminapi.RepairReport{}, err
 	}
-	dir, o, err := openToTake(ctx, e, at, home)
+	dir, o, err := openToTake(ctx, e, at, location)
 	o.Reached = reached
 	setExactEnd(&o, leader)
 	lost := false
 	if errors.Is(err, errNoDirectory) {
-		// The directory is not at its home. It counts as lost only if no other volume can have it.
-		err = m.locate(ctx, at, home, err)
+		// The directory is not at its location. It counts as lost only if no other volume can have it.
+		err = m.locate(ctx, at, location, err)
 		switch {
 		case !errors.Is(err, errLostDirectory): // it may be on another volume, so err is returned
 		case dryRun:
-			return m.planLost(ctx, home, o)
+			return m.planLost(ctx, location, o)
 		default:
 			lost = true
-			dir, err = m.replaceLost(ctx, e.key, at, home)
+			dir, err = m.replaceLost(ctx, e.key, at, location)
 		}
 	}
 	if err != nil {
 		return adminapi.RepairReport{}, err
 	}
-	report := adminapi.RepairReport{Volume: home.Volume, Directory: dir.Path()}
+	report := adminapi.RepairReport{Volume: location.Volume, Directory: dir.Path()}
 	plan, err := m.options.Engine.PlanRepair(ctx, dir, o)
 	if err != nil {
 		return adminapi.RepairReport{}, err

@@ -64,7 +64,7 @@ func TestRepairOutlastsItsClientAndTheTakeoverTimeout(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		must.Succeed(t, write(t, b.led(topic, 0)))
-		if led := b.Led(); led[0].Home.Volume != "bulk" {
+		if led := b.Led(); led[0].Location.Volume != "bulk" {
 			t.Errorf("the move did not follow the repair: %+v", led)
 		}
 	})

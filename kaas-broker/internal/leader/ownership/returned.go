@@ -48,7 +48,7 @@ func (m *Manager) followVolumes() {
 		}
 		// It is not known which volume has recovered, so every failure but damage may be outdated.
 		mayBeWritable := recovered && e.failure != nil && damageOf(e.failure) == nil
-		maySucceedNow := mayBeWritable || returned(e.home.Volume, e.failure)
+		maySucceedNow := mayBeWritable || returned(e.location.Volume, e.failure)
 		// Being fenced by another leader is no fault of the volume. resumeLocked has decided
 		// whether to take such a partition back, and a takeover at once could make two brokers
 		// fence each other in turn.

@@ -32,34 +32,34 @@ const (
 	sweepTimeout = time.Minute
 )
 
-// recorded is the home and the leader epoch of a partition that this broker leads, in the home that
-// the catalog records. Only then may its former directories go. Until the catalog has a new home, a
-// takeover opens the old directory, and follows a pointer there to the new one.
+// recorded is the location and the leader epoch of a partition that this broker leads, in the
+// location that the catalog records. Only then may its former directories go. Until the catalog has
+// a new location, a takeover opens the old directory, and follows a pointer there to the new one.
 type recorded struct {
-	home  assignment.Home
-	epoch storage.Epoch
+	location assignment.Location
+	epoch    storage.Epoch
 }
 
-// isDead reports whether no broker will ever need the partition's directory in home. Every
-// directory with a copy number below the present epoch is dead, except the present home. Copy 0 is
+// isDead reports whether no broker will ever need the partition's directory in the given location. Every
+// directory with a copy number below the present epoch is dead, except the present location. Copy 0 is
 // the original directory, and is dead only once the partition has moved.
 //
 // A move names its directory after its leader's epoch. If that move has succeeded, every leader
 // with a higher epoch leads there, or where the partition has moved next. So such a directory is
-// the present home, a former home, or the remains of a failed move. Neither later leaders nor
-// frozen earlier ones can change that. For a leader of epoch 9 whose home is copy 5:
+// the present location, a former location, or the remains of a failed move. Neither later leaders nor
+// frozen earlier ones can change that. For a leader of epoch 9 whose location is copy 5:
 //
 //	copy 0    dead: the original directory
-//	copy 3    dead: a former home, or a failed move
-//	copy 5    kept: the present home
+//	copy 3    dead: a former location, or a failed move
+//	copy 5    kept: the present location
 //	copy 7    dead: had that move succeeded, this leader would not be in copy 5
 //	copy 9    kept: this leader may be moving there
 //	copy 10   kept: a later leader may have replaced this one, and moved there
-func (r recorded) isDead(home assignment.Home) bool {
-	fromEarlierEpoch := home.Copy < int32(r.epoch)
-	madeByMove := home.Copy > 0
-	partitionHasMoved := r.home.Copy > 0
-	return home != r.home && fromEarlierEpoch && (madeByMove || partitionHasMoved)
+func (r recorded) isDead(location assignment.Location) bool {
+	fromEarlierEpoch := location.Copy < int32(r.epoch)
+	madeByMove := location.Copy > 0
+	partitionHasMoved := r.location.Copy > 0
+	return location != r.location && fromEarlierEpoch && (madeByMove || partitionHasMoved)
 }
 
 // sweep removes directories that partitions have left, and those of moves that failed.
@@ -90,9 +90,9 @@ func (m *Manager) sweep(ctx context.Context) {
 }
 
 // noteOrphansLocked schedules a sweep for the orphans of a moved partition. It does so once in each
-// leadership, and only when the catalog has the new home; see recorded.
+// leadership, and only when the catalog has the new location; see recorded.
 func (m *Manager) noteOrphansLocked(e *entry) {
-	if e.led() && e.leadership.home.Copy > 0 && !e.leadership.swept && e.place.home() == e.leadership.home {
+	if e.led() && e.leadership.location.Copy > 0 && !e.leadership.swept && e.place.location() == e.leadership.location {
 		e.leadership.swept = true
 		m.orphaned[e.key.Topic] = struct{}{}
 		wake(m.orphansFound)
@@ -141,8 +141,8 @@ func (m *Manager) recordedOf(topic *catalog.Topic) map[int32]recorded {
 	all := make(map[int32]recorded)
 	for index := range topic.Partitions {
 		e := m.entries[assignment.Key{Topic: topic.ID, Partition: index}]
-		if e != nil && e.led() && e.place.home() == e.leadership.home {
-			all[index] = recorded{e.leadership.home, e.partition.Epoch()}
+		if e != nil && e.led() && e.place.location() == e.leadership.location {
+			all[index] = recorded{e.leadership.location, e.partition.Epoch()}
 		}
 	}
 	return all
@@ -164,10 +164,10 @@ func (m *Manager) sweepTopic(ctx context.Context, topic *catalog.Topic) error {
 }
 
 // clearTarget removes what earlier moves of a partition have left on the target volume, to free
-// that space for this attempt. An attempt begins only in the home that the catalog records
+// that space for this attempt. An attempt begins only in the location that the catalog records
 // (entry.mayMove), as recorded requires.
 func (m *Manager) clearTarget(ctx context.Context, volume *storage.Volume, a *attempt) {
-	partitions := map[int32]recorded{a.place.index: {a.leadership.home, a.partition.Epoch()}}
+	partitions := map[int32]recorded{a.place.index: {a.leadership.location, a.partition.Epoch()}}
 	if err := removeDead(ctx, volume, a.to, a.place.directories(), partitions); err != nil {
 		m.options.Logger.Debug().Ctx(ctx).Err(err).Str("partition", a.entry.label).Msg("what earlier moves have left could not be removed yet")
 	}
@@ -186,7 +186,7 @@ func (m *Manager) discardCopy(a *attempt) {
 	volume, err := m.options.Volumes.Volume(a.to)
 	if err == nil {
 		// With the next epoch, this leadership's own copy counts as dead too.
-		partitions := map[int32]recorded{a.place.index: {a.leadership.home, a.partition.Epoch() + 1}}
+		partitions := map[int32]recorded{a.place.index: {a.leadership.location, a.partition.Epoch() + 1}}
 		err = removeDead(m.ctx, volume, a.to, a.place.directories(), partitions)
 	}
 	if err != nil {
@@ -203,7 +203,7 @@ func removeDead(ctx context.Context, volume *storage.Volume, name string, topic 
 		errs := []error{err}
 		for _, c := range copies {
 			r, led := partitions[c.Partition]
-			if led && r.isDead(assignment.Home{Volume: name, Copy: int32(c.Of)}) {
+			if led && r.isDead(assignment.Location{Volume: name, Copy: int32(c.Of)}) {
 				errs = append(errs, topicdir.DestroyCopy(ctx, volume, topic, c))
 			}
 		}

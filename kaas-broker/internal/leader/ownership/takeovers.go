@@ -24,7 +24,7 @@ import (
 //
 //  1. enqueueLocked puts the entry into the queue of its volume, whose workers run takeQueued.
 //  2. take asks the former leader for a handover, if there is one, and opens the partition.
-//  3. taken records the outcome. A failure is retried with a backoff, or at once in a newer home.
+//  3. taken records the outcome. A failure is retried with a backoff, or at once in a newer location.
 //  4. The engine calls ended when the leadership ends, which usually leads back to step 1.
 //
 // The queue orders its entries by urgency; see queue. In a failover, entry.load is the partition's
@@ -128,19 +128,19 @@ func (m *Manager) beginTakeoverLocked(e *entry, cancel context.CancelFunc, repai
 	done := make(chan struct{})
 	e.taking = &taking{cancel: cancel, done: done, progress: Progress{Key: e.key, Since: time.Now()}}
 	order := takeOrder{place: e.place, asked: e.followed, endsSince: m.storedEndsSinceLocked(e), repair: repair}
-	t := &leadership{home: e.home}
+	t := &leadership{location: e.location}
 	return func(ctx context.Context) (*storage.Partition, error) {
 		defer close(done)
 		ctx, span := m.options.Tracer.Start(ctx, "takeover", trace.WithAttributes(attribute.String("kafka.partition", e.label)))
 		p, err := m.take(ctx, e, t, order)
-		// If the partition is not in its home, locate looks for it on the other volumes. It reports
-		// a find as a MovedError, which taken follows. A home that has lost the pointer of a move looks
-		// damaged, because its log ends too early.
+		// If the partition is not in its location, locate looks for it on the other volumes. It reports
+		// a find as a MovedError, which taken follows. A location that has lost the pointer of a
+		// move looks damaged, because its log ends too early.
 		if isLost(err) || damageOf(err) != nil {
-			err = m.locate(ctx, order.place, t.home, err)
+			err = m.locate(ctx, order.place, t.location, err)
 		}
 		cancel()
-		m.reportUnsafe(e.key, t.home, err)
+		m.reportUnsafe(e.key, t.location, err)
 		m.taken(ctx, e, t, p, err)
 		endSpan(span, p, err)
 		return p, err
@@ -159,7 +159,7 @@ func endSpan(span trace.Span, p *storage.Partition, err error) {
 // takeOrder is what a takeover needs of its entry, which it cannot read without the mutex.
 type takeOrder struct {
 	place place
-	// asked means that an earlier attempt, which was redirected to this home, has already asked the
+	// asked means that an earlier attempt, which was redirected to this location, has already asked the
 	// former leader for a handover.
 	asked     bool
 	endsSince time.Time    // see storedEndsSinceLocked
@@ -176,10 +176,10 @@ func (m *Manager) storedEndsSinceLocked(e *entry) time.Time {
 	return e.queued
 }
 
-// take opens a partition in its last known home.
+// take opens a partition in its last known location.
 func (m *Manager) take(ctx context.Context, e *entry, t *leadership, order takeOrder) (*storage.Partition, error) {
 	at := order.place
-	if err := m.refusal(e.key, t.home); err != nil {
+	if err := m.refusal(e.key, t.location); err != nil {
 		return nil, err // before vacate, so that a leader with a sound mount keeps the partition
 	}
 	// If the topic was deleted and restored, this broker may still be closing its partitions.
@@ -194,7 +194,7 @@ func (m *Manager) take(ctx context.Context, e *entry, t *leadership, order takeO
 	if m.options.Plan != nil && !order.asked {
 		m.vacate(ctx, e)
 	}
-	dir, o, err := openToTake(ctx, e, at, t.home)
+	dir, o, err := openToTake(ctx, e, at, t.location)
 	if err != nil {
 		return nil, err
 	}
@@ -212,13 +212,13 @@ func (m *Manager) take(ctx context.Context, e *entry, t *leadership, order takeO
 	}
 	o.Ended = func(err error) { m.ended(e, at, t, err) }
 	o.Progress = func(measured, total int) { m.noteProgress(e, measured, total) }
-	o.Entitled = func() error { return m.checkAssigned(e.key, at, t.home) }
-	return latemarkers.Take(ctx, m.options.Engine, dir, o, func() (vfs.Dir, error) { return at.open(o.Volume, t.home) })
+	o.Entitled = func() error { return m.checkAssigned(e.key, at, t.location) }
+	return latemarkers.Take(ctx, m.options.Engine, dir, o, func() (vfs.Dir, error) { return at.open(o.Volume, t.location) })
 }
 
 // openToTake opens a partition's directory, and describes the partition to the engine.
-func openToTake(ctx context.Context, e *entry, at place, home assignment.Home) (vfs.Dir, storage.TakeOptions, error) {
-	volume, err := at.volume(home)
+func openToTake(ctx context.Context, e *entry, at place, location assignment.Location) (vfs.Dir, storage.TakeOptions, error) {
+	volume, err := at.volume(location)
 	if err != nil {
 		return nil, storage.TakeOptions{}, err
 	}
@@ -233,18 +233,18 @@ func openToTake(ctx context.Context, e *entry, at place, home assignment.Home) (
 		o.RemotePrefix = place.remotePrefix()
 		o.ConfirmConfig = place.confirmer()
 	}
-	o.JournalRoot, o.Path = at.journal(home)
-	dir, err := openDir(ctx, func() (vfs.Dir, error) { return at.open(volume, home) })
+	o.JournalRoot, o.Path = at.journal(location)
+	dir, err := openDir(ctx, func() (vfs.Dir, error) { return at.open(volume, location) })
 	if errors.Is(err, fs.ErrNotExist) {
 		err = fmt.Errorf("%w: %w", errNoDirectory, err)
 	}
 	return dir, o, err
 }
 
-// checkAssigned checks that this broker may still take a partition over, and in this home. The
+// checkAssigned checks that this broker may still take a partition over, and in this location. The
 // engine calls it after it has made its claim, and before it fences the former leader. The check of
 // the assignment also brings the catalog up to date, on which place.left then relies.
-func (m *Manager) checkAssigned(k assignment.Key, at place, home assignment.Home) error {
+func (m *Manager) checkAssigned(k assignment.Key, at place, location assignment.Location) error {
 	var err error
 	if m.options.Plan != nil {
 		err = m.options.Plan.CheckAssigned(k)
@@ -263,7 +263,7 @@ func (m *Manager) checkAssigned(k assignment.Key, at place, home assignment.Home
 	if err != nil {
 		return err
 	}
-	return at.left(home)
+	return at.left(location)
 }
 
 // openDir waits for open to open or create a partition's directory. If ctx ends first, the file
@@ -300,7 +300,7 @@ func (m *Manager) taken(ctx context.Context, e *entry, t *leadership, p *storage
 		m.discard(p)
 		return
 	case err != nil:
-		followed := m.followLocked(e, t.home, err)
+		followed := m.followLocked(e, t.location, err)
 		if !followed {
 			m.failedLocked(ctx, e, err)
 		}
@@ -350,7 +350,7 @@ func (m *Manager) openedLocked(ctx context.Context, e *entry, t *leadership, p *
 	e.announceLocked()
 	m.steerMoveLocked(e)
 	m.noteOrphansLocked(e)
-	// The catalog has yet to learn of the home in which the partition was found.
+	// The catalog has yet to learn of the location in which the partition was found.
 	if e.isUnrecorded() {
 		wake(m.moved)
 	}

@@ -262,10 +262,10 @@ func TestFencedOnAnotherVolumeIsTakenBack(t *testing.T) {
 	o := ownership.Options{Fenced: func(label string, err error) { t.Errorf("%s: %v", label, err) }}
 	bubble(t, o, func(b *bench) {
 		topic := b.send(b.publish("t", 1), "bulk")
-		home := b.home(topic)
+		location := b.location(topic)
 		must.Succeed(t, b.record(context.Background(), b.Led()[0]))
 		first, volume := b.led(topic, 0), b.others["bulk"].volume
-		dir, err := topicdir.OpenPartition(volume, dirs(topic), 0, storage.Epoch(home.Copy))
+		dir, err := topicdir.OpenPartition(volume, dirs(topic), 0, storage.Epoch(location.Copy))
 		must.Succeed(t, err)
 		thief, err := b.engine.Take(context.Background(), dir, storage.TakeOptions{Label: "thief", Volume: volume, Config: storage.DefaultConfig()})
 		must.Succeed(t, err)

@@ -66,7 +66,7 @@ func entryOf(l *ownership.Leadership) snapshots.Partition {
 
 func (p *part) makeDir(partition *storage.Partition) (vfs.Dir, error) {
 	l := p.byPartition[partition]
-	directory, err := p.directory(l.Home.Volume)
+	directory, err := p.directory(l.Location.Volume)
 	if err != nil {
 		return nil, err
 	}
@@ -173,7 +173,7 @@ func (p *part) linkOne(ctx context.Context, l *ownership.Leadership) error {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.linked[l.Home.Volume] = append(p.linked[l.Home.Volume], entry)
+	p.linked[l.Location.Volume] = append(p.linked[l.Location.Volume], entry)
 	if result.LocalStart > result.LogStart {
 		p.remote[l.Topic] = true
 	}

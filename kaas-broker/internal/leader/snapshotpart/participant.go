@@ -26,7 +26,7 @@ type Options struct {
 	Node       int32
 	Engine     *storage.Engine
 	Partitions *ownership.Manager
-	// Volume finds a volume, or a separate cluster directory, by the name in an assignment.Home.
+	// Volume finds a volume, or a separate cluster directory, by the name in an assignment.Location.
 	Volume func(name string) (*storage.Volume, error)
 }
 
@@ -55,7 +55,7 @@ func (p *Participant) survey() Response {
 func describe(all []ownership.Leadership) []Leadership {
 	described := make([]Leadership, len(all))
 	for i, l := range all {
-		described[i] = Leadership{l.Key, int32(l.Partition.Epoch()), l.Home}
+		described[i] = Leadership{l.Key, int32(l.Partition.Epoch()), l.Location}
 	}
 	return described
 }

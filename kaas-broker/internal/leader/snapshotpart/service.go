@@ -81,9 +81,9 @@ type Response struct {
 
 // Leadership is a partition that the broker leads.
 type Leadership struct {
-	Key   assignment.Key  `json:"key"`
-	Epoch int32           `json:"epoch"`
-	Home  assignment.Home `json:"home"`
+	Key      assignment.Key      `json:"key"`
+	Epoch    int32               `json:"epoch"`
+	Location assignment.Location `json:"home"`
 }
 
 // Offline is a partition that the broker cannot take over.

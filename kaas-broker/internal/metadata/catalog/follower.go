@@ -108,25 +108,27 @@ func (f *Follower) SoftDeleted() map[uuid.UUID]bool {
 // differ reports whether there is a difference beside the leaders.
 func differ(before, now *assignment.Topic) bool {
 	return before != now &&
-		(before.State != now.State || !maps.Equal(before.Config, now.Config) || !slices.EqualFunc(before.Partitions, now.Partitions, sameHome) ||
+		(before.State != now.State || !maps.Equal(before.Config, now.Config) || !slices.EqualFunc(before.Partitions, now.Partitions, sameLocation) ||
 			before.ReplicationFactor != now.ReplicationFactor || !maps.EqualFunc(before.Replicas, now.Replicas, slices.Equal) ||
 			before.Mirror != now.Mirror)
 }
 
-func sameHome(a, b assignment.Partition) bool { return a.Home() == b.Home() && a.Target == b.Target }
+func sameLocation(a, b assignment.Partition) bool {
+	return a.Location() == b.Location() && a.Target == b.Target
+}
 
 // homesOf returns nil for both where every partition lies as it was made, on the default volume.
-func homesOf(t *assignment.Topic) (homes []assignment.Home, targets map[int32]string) {
+func locationsOf(t *assignment.Topic) (locations []assignment.Location, targets map[int32]string) {
 	for i := range t.Partitions {
 		p := &t.Partitions[i]
-		if home := p.Home(); homes == nil && home != (assignment.Home{Volume: assignment.DefaultVolume}) {
-			homes = make([]assignment.Home, len(t.Partitions))
+		if location := p.Location(); locations == nil && location != (assignment.Location{Volume: assignment.DefaultVolume}) {
+			locations = make([]assignment.Location, len(t.Partitions))
 			for j := range i {
-				homes[j] = t.Partitions[j].Home()
+				locations[j] = t.Partitions[j].Location()
 			}
 		}
-		if homes != nil {
-			homes[i] = p.Home()
+		if locations != nil {
+			locations[i] = p.Location()
 		}
 		if p.Target != "" {
 			if targets == nil {
@@ -135,7 +137,7 @@ func homesOf(t *assignment.Topic) (homes []assignment.Home, targets map[int32]st
 			targets[int32(i)] = p.Target
 		}
 	}
-	return homes, targets
+	return locations, targets
 }
 
 func (f *Follower) topic(t *assignment.Topic) *Topic {
@@ -144,9 +146,9 @@ func (f *Follower) topic(t *assignment.Topic) *Topic {
 	if overrides == nil {
 		overrides = map[string]string{}
 	}
-	homes, targets := homesOf(t)
+	locations, targets := locationsOf(t)
 	return &Topic{
-		Name: t.Name, ID: t.ID, Partitions: int32(len(t.Partitions)), Homes: homes, Targets: targets,
+		Name: t.Name, ID: t.ID, Partitions: int32(len(t.Partitions)), Locations: locations, Targets: targets,
 		ReplicationFactor: t.ReplicationFactor, Replicas: t.Replicas,
 		Overrides: overrides, Effective: effective, Internal: IsReadOnly(t.Name), Mirror: t.Mirror,
 	}

@@ -20,8 +20,8 @@ type Topic struct {
 	// ReplicationFactor and Replicas are those of assignment.Topic: what clients asked for.
 	ReplicationFactor int32
 	Replicas          map[int32][]int32
-	// Homes are where the partitions lie, by number. nil: on the default volume, and none has moved.
-	Homes []assignment.Home
+	// Locations are where the partitions lie, by number. nil: on the default volume, and none has moved.
+	Locations []assignment.Location
 	// Targets are the volumes that partitions shall move to, by number. nil: none shall.
 	Targets map[int32]string
 	// Overrides are the configurations set on the topic itself, by Kafka's dotted names.
@@ -40,12 +40,12 @@ func (t *Topic) HasPartition(partition int32) bool {
 	return partition >= 0 && partition < t.Partitions
 }
 
-// Home returns where a partition lies.
-func (t *Topic) Home(partition int32) assignment.Home {
-	if t.Homes == nil {
-		return assignment.Home{Volume: assignment.DefaultVolume}
+// Location returns where a partition lies.
+func (t *Topic) Location(partition int32) assignment.Location {
+	if t.Locations == nil {
+		return assignment.Location{Volume: assignment.DefaultVolume}
 	}
-	return t.Homes[partition]
+	return t.Locations[partition]
 }
 
 // Clone returns a copy that may be changed.

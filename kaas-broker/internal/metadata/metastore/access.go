@@ -139,10 +139,10 @@ func (a *Access) SetReplicas(ctx context.Context, lists []ReplicaList) error {
 }
 
 // Arrived is that of the store, or ErrNoController.
-func (a *Access) Arrived(ctx context.Context, topic uuid.UUID, partition int32, home assignment.Home) error {
+func (a *Access) Arrived(ctx context.Context, topic uuid.UUID, partition int32, location assignment.Location) error {
 	s, err := a.await(ctx)
 	if err != nil {
 		return err
 	}
-	return s.Arrived(ctx, topic, partition, home)
+	return s.Arrived(ctx, topic, partition, location)
 }

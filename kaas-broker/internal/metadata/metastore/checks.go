@@ -34,7 +34,7 @@ func (s *Store) checksOf(draft *assignment.Draft) *checks {
 func (c *checks) count(t *assignment.Topic) {
 	c.add(t.Name, len(t.Partitions))
 	for i := range t.Partitions {
-		c.load[t.Partitions[i].Home().Volume]++
+		c.load[t.Partitions[i].Location().Volume]++
 	}
 	c.folded[catalog.Fold(t.Name)] = t.Name
 }
@@ -43,7 +43,7 @@ func (c *checks) count(t *assignment.Topic) {
 func (c *checks) discount(t *assignment.Topic) {
 	c.add(t.Name, -len(t.Partitions))
 	for i := range t.Partitions {
-		c.load[t.Partitions[i].Home().Volume]--
+		c.load[t.Partitions[i].Location().Volume]--
 	}
 	delete(c.folded, catalog.Fold(t.Name))
 }

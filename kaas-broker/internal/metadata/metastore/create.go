@@ -191,7 +191,7 @@ func (s *Store) makeDirectories(ctx context.Context, rows []*assignment.Topic) m
 		}
 		b := building{Topic: dirs[i], following: row.Mirror.Follows(), floor: row.EpochFloor}
 		for _, p := range row.Partitions {
-			b.volumes = append(b.volumes, p.Home().Volume)
+			b.volumes = append(b.volumes, p.Location().Volume)
 		}
 		all = append(all, b)
 	}

@@ -80,7 +80,7 @@ func (s *Store) destroy(ctx context.Context, t *assignment.Topic) (names []strin
 // volume only if the topic may have partitions there: forgetRows checks all volumes again.
 func (s *Store) clearDirectories(ctx context.Context, t *assignment.Topic) error {
 	names, errs := s.destroy(ctx, t)
-	used := homesAndTargets(t)
+	used := locationsAndTargets(t)
 	var left []string
 	var failed error
 	for i, err := range errs {

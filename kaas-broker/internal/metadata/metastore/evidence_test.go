@@ -25,12 +25,12 @@ func TestNameIsNotReusedWhileALeaderCannotBeFenced(t *testing.T) {
 		softly    bool
 		refusal   error
 	}{
-		"home is offline":          {partition: assignment.Partition{Volume: "premium"}, refusal: volumes.ErrOffline},
-		"soft-deleted":             {partition: assignment.Partition{Volume: "premium"}, softly: true, refusal: volumes.ErrOffline},
-		"target is offline":        {partition: assignment.Partition{Target: "premium"}, refusal: volumes.ErrOffline},
-		"home is not configured":   {partition: assignment.Partition{Volume: "elsewhere"}, refusal: volumes.ErrUnknown},
-		"home was given up":        {partition: assignment.Partition{Volume: "lost"}},
-		"another volume is absent": {},
+		"location is offline":        {partition: assignment.Partition{Volume: "premium"}, refusal: volumes.ErrOffline},
+		"soft-deleted":               {partition: assignment.Partition{Volume: "premium"}, softly: true, refusal: volumes.ErrOffline},
+		"target is offline":          {partition: assignment.Partition{Target: "premium"}, refusal: volumes.ErrOffline},
+		"location is not configured": {partition: assignment.Partition{Volume: "elsewhere"}, refusal: volumes.ErrUnknown},
+		"location was given up":      {partition: assignment.Partition{Volume: "lost"}},
+		"another volume is absent":   {},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -68,7 +68,7 @@ func (s *Store) fence(ctx context.Context, t *assignment.Topic, allApplied func(
 		}
 	}
 	var unfenced error
-	for _, name := range homesAndTargets(t) {
+	for _, name := range locationsAndTargets(t) {
 		if i := slices.Index(names, name); i >= 0 {
 			unfenced = cmp.Or(unfenced, errs[i])
 		} else {

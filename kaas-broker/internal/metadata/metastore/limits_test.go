@@ -59,7 +59,7 @@ func TestTopicLimits(t *testing.T) {
 			t.Errorf("%s: %v, want a refusal of the reserved volume", name, err)
 		}
 	}
-	if homes := p.homes(t, p.topic(t, "shop.plain")); homes["premium"] > 0 {
-		t.Errorf("the partitions are on %v", homes)
+	if locations := p.locations(t, p.topic(t, "shop.plain")); locations["premium"] > 0 {
+		t.Errorf("the partitions are on %v", locations)
 	}
 }

@@ -105,10 +105,10 @@ func checkNoneFollows(rows []*assignment.Topic) error {
 // checkPromoted fails unless the manifests of all partitions of a topic have stopped following.
 func (s *Store) checkPromoted(ctx context.Context, t *assignment.Topic) error {
 	for i := range t.Partitions {
-		home := t.Partitions[i].Home()
+		location := t.Partitions[i].Location()
 		var state storage.MirrorState
-		err := onVolume(ctx, s.options.Volumes, home.Volume, func(v *storage.Volume) error {
-			dir, err := topicdir.OpenPartition(v, dirsOf(t), int32(i), storage.Epoch(home.Copy))
+		err := onVolume(ctx, s.options.Volumes, location.Volume, func(v *storage.Volume) error {
+			dir, err := topicdir.OpenPartition(v, dirsOf(t), int32(i), storage.Epoch(location.Copy))
 			if err != nil {
 				return err
 			}

@@ -97,9 +97,9 @@ func checkEmpty(ctx context.Context, t *assignment.Topic, isEmpty func(context.C
 
 func (s *Store) looksEmpty(ctx context.Context, t *assignment.Topic, partition int32) (bool, error) {
 	var log *logtool.Inspection
-	home := t.Partitions[partition].Home()
-	err := onVolume(ctx, s.options.Volumes, home.Volume, func(v *storage.Volume) error {
-		dir, err := topicdir.OpenPartition(v, dirsOf(t), partition, storage.Epoch(home.Copy))
+	location := t.Partitions[partition].Location()
+	err := onVolume(ctx, s.options.Volumes, location.Volume, func(v *storage.Volume) error {
+		dir, err := topicdir.OpenPartition(v, dirsOf(t), partition, storage.Epoch(location.Copy))
 		if err != nil {
 			return err
 		}

@@ -55,7 +55,7 @@ func (c *checks) choose(config map[string]string, present []assignment.Partition
 	}
 	own := affinity.Load{}
 	for i := range present {
-		own[present[i].Home().Volume]++
+		own[present[i].Location().Volume]++
 	}
 	return affinity.Spread(eligible, own, c.load, int(n)), nil
 }

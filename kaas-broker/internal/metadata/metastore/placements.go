@@ -25,7 +25,7 @@ func (s *Store) Placements() (all []adminapi.Placement, known bool) {
 		}
 		p := adminapi.Placement{Topic: t.Name, Deleted: t.State == assignment.Kept}
 		for i := range t.Partitions {
-			p.Volumes = append(p.Volumes, t.Partitions[i].Home().Volume)
+			p.Volumes = append(p.Volumes, t.Partitions[i].Location().Volume)
 		}
 		all = append(all, p)
 	}

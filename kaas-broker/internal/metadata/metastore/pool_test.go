@@ -70,16 +70,16 @@ func (p *pooled) setOffline(name string) { p.pool.Replace(name, nil, errors.New(
 
 func (p *pooled) isBack(name string) { p.pool.Replace(name, p.open[name], nil) }
 
-// homes counts the partitions of a topic by volume, and finds each directory where the topic's row
+// locations counts the partitions of a topic by volume, and finds each directory where the topic's row
 // says.
-func (p *pooled) homes(t *testing.T, topic *catalog.Topic) map[string]int {
+func (p *pooled) locations(t *testing.T, topic *catalog.Topic) map[string]int {
 	t.Helper()
 	topic = p.topic(t, topic.Name)
 	count := map[string]int{}
 	for partition := range topic.Partitions {
-		home := topic.Home(partition)
-		count[home.Volume]++
-		dir, err := topicdir.OpenPartition(p.open[home.Volume], topicdir.Topic{Name: topic.Name, ID: topic.ID}, partition, storage.Epoch(home.Copy))
+		location := topic.Location(partition)
+		count[location.Volume]++
+		dir, err := topicdir.OpenPartition(p.open[location.Volume], topicdir.Topic{Name: topic.Name, ID: topic.ID}, partition, storage.Epoch(location.Copy))
 		must.Succeed(t, err)
 		must.Succeed(t, dir.Close())
 	}
@@ -108,15 +108,15 @@ func TestPartitionsAreSpreadOverVolumes(t *testing.T) {
 	p := startPooled(t)
 	free, err := p.create("free", 5, nil)
 	must.Succeed(t, err)
-	expect(t, "without an affinity", p.homes(t, free), map[string]int{"default": 3, "bulk": 2})
+	expect(t, "without an affinity", p.locations(t, free), map[string]int{"default": 3, "bulk": 2})
 	bound, err := p.create("bound", 2, map[string]string{"kaas.volumes": "premium"})
 	must.Succeed(t, err)
-	expect(t, "on a reserved volume", p.homes(t, bound), map[string]int{"premium": 2})
+	expect(t, "on a reserved volume", p.locations(t, bound), map[string]int{"premium": 2})
 
 	must.Succeed(t, p.set("bound", "kaas.volumes", "bulk,premium"))
-	expect(t, "after another affinity", p.homes(t, bound), map[string]int{"premium": 2})
+	expect(t, "after another affinity", p.locations(t, bound), map[string]int{"premium": 2})
 	must.Succeed(t, p.grow("bound", 6))
-	expect(t, "grown", p.homes(t, bound), map[string]int{"premium": 3, "bulk": 3})
+	expect(t, "grown", p.locations(t, bound), map[string]int{"premium": 3, "bulk": 3})
 
 	row, _ := p.assignments.Current().Topic(free.ID)
 	if row.Partitions[0].Volume != "" {
@@ -137,7 +137,7 @@ func TestNewPartitionsWaitForVolumesThatAreBeingOpened(t *testing.T) {
 			p.process = start(t, p.files["default"], func(o *metastore.Options) { o.Volumes = pool })
 			time.AfterFunc(time.Second, func() { pool.Replace("bulk", p.open["bulk"], nil) })
 			must.Succeed(t, change(p))
-			expect(t, name, p.homes(t, p.topic(t, name)), map[string]int{"default": 2, "bulk": 2})
+			expect(t, name, p.locations(t, p.topic(t, name)), map[string]int{"default": 2, "bulk": 2})
 		})
 	}
 }
@@ -170,7 +170,7 @@ func TestDeclaredPartitionsFollowTheirBinding(t *testing.T) {
 	declared := &assignment.Declaration{Name: "t", UID: "1", Partitions: 3, Config: map[string]string{"kaas.volumes": "premium"}}
 	_, err = p.Declare(t.Context(), "t", declared, 1)
 	must.Succeed(t, err)
-	expect(t, "declared", p.homes(t, made), map[string]int{"default": 1, "premium": 2})
+	expect(t, "declared", p.locations(t, made), map[string]int{"default": 1, "premium": 2})
 }
 
 // An offline volume takes no new partitions, and keeps no topic from being made elsewhere, also not
@@ -194,7 +194,7 @@ func TestOfflineVolumeBlocksNoRequest(t *testing.T) {
 		}
 		again, err := p.create("t", 4, nil)
 		must.Succeed(t, err)
-		expect(t, "made again", p.homes(t, again), map[string]int{"default": 4})
+		expect(t, "made again", p.locations(t, again), map[string]int{"default": 4})
 		if epoch := p.lead(t, again, 0); epoch < led+1<<16 {
 			t.Errorf("epoch %d may be below one of the volume that is away", epoch)
 		}
@@ -370,17 +370,17 @@ func TestTargetsAndArrivals(t *testing.T) {
 		t.Fatalf("targets %+v, %+v", partition(0), partition(1))
 	}
 	for _, step := range []struct {
-		home assignment.Home
-		want assignment.Partition
+		location assignment.Location
+		want     assignment.Partition
 	}{
-		{assignment.Home{Volume: "bulk"}, assignment.Partition{Volume: "bulk", Target: "premium"}},
-		{assignment.Home{Volume: "default", Copy: 4}, assignment.Partition{Copy: 4, Target: "premium"}},
-		{assignment.Home{Volume: "premium", Copy: 7}, assignment.Partition{Volume: "premium", Copy: 7}},
-		{assignment.Home{Volume: "default", Copy: 4}, assignment.Partition{Volume: "premium", Copy: 7}},
+		{assignment.Location{Volume: "bulk"}, assignment.Partition{Volume: "bulk", Target: "premium"}},
+		{assignment.Location{Volume: "default", Copy: 4}, assignment.Partition{Copy: 4, Target: "premium"}},
+		{assignment.Location{Volume: "premium", Copy: 7}, assignment.Partition{Volume: "premium", Copy: 7}},
+		{assignment.Location{Volume: "default", Copy: 4}, assignment.Partition{Volume: "premium", Copy: 7}},
 	} {
-		must.Succeed(t, p.Arrived(t.Context(), topic.ID, 0, step.home))
+		must.Succeed(t, p.Arrived(t.Context(), topic.ID, 0, step.location))
 		if got := partition(0); got != step.want {
-			t.Errorf("arrived at %+v: %+v, want %+v", step.home, got, step.want)
+			t.Errorf("arrived at %+v: %+v, want %+v", step.location, got, step.want)
 		}
 	}
 }

@@ -22,9 +22,9 @@ type Segments struct {
 // missing or damaged has no segments, because no later call would find any.
 func (s *Store) SegmentSizes(ctx context.Context, t *assignment.Topic, partition int32) (Segments, error) {
 	var sizes Segments
-	home := t.Partitions[partition].Home()
-	err := onVolume(ctx, s.options.Volumes, home.Volume, func(v *storage.Volume) (err error) {
-		sizes, err = StoredSegments(v, dirsOf(t), partition, home)
+	location := t.Partitions[partition].Location()
+	err := onVolume(ctx, s.options.Volumes, location.Volume, func(v *storage.Volume) (err error) {
+		sizes, err = StoredSegments(v, dirsOf(t), partition, location)
 		if _, damaged := errors.AsType[*storage.CorruptionError](err); damaged || errors.Is(err, storage.ErrNoManifest) || errors.Is(err, fs.ErrNotExist) {
 			return v.CheckMounted()
 		}
@@ -37,8 +37,8 @@ func (s *Store) SegmentSizes(ctx context.Context, t *assignment.Topic, partition
 }
 
 // StoredSegments measures the files of a partition.
-func StoredSegments(volume *storage.Volume, topic topicdir.Topic, partition int32, home assignment.Home) (Segments, error) {
-	dir, err := topicdir.OpenPartition(volume, topic, partition, storage.Epoch(home.Copy))
+func StoredSegments(volume *storage.Volume, topic topicdir.Topic, partition int32, location assignment.Location) (Segments, error) {
+	dir, err := topicdir.OpenPartition(volume, topic, partition, storage.Epoch(location.Copy))
 	if err != nil {
 		return Segments{}, err
 	}

@@ -56,7 +56,7 @@ func (s *Store) setTarget(draft *assignment.Draft, changed map[uuid.UUID]*assign
 		row = next
 	}
 	target := t.Volume
-	if present := row.Partitions[t.Partition].Home().Volume; target == present {
+	if present := row.Partitions[t.Partition].Location().Volume; target == present {
 		target = ""
 	} else if member, known := s.member(target); !known {
 		return fmt.Errorf("%w: %s", volumes.ErrUnknown, target)
@@ -74,16 +74,16 @@ func (s *Store) setTarget(draft *assignment.Draft, changed map[uuid.UUID]*assign
 	return nil
 }
 
-// Arrived records that a partition has been moved: a broker leads it in home. A home whose copy is
-// not above the recorded one is old news and changes nothing. The error is ErrUnknownTopic,
-// ErrUnknownPartition, or an error of the assignment store.
+// Arrived records that a partition has been moved: a broker leads it in the given location. A
+// location whose copy is not above the recorded one is old news and changes nothing. The error is
+// ErrUnknownTopic, ErrUnknownPartition, or an error of the assignment store.
 //
 // The change is one write of the assignment. No two moves of a partition share a copy number, so
 // reports may be repeated, and arrive in any order.
-func (s *Store) Arrived(ctx context.Context, topic uuid.UUID, partition int32, home assignment.Home) error {
+func (s *Store) Arrived(ctx context.Context, topic uuid.UUID, partition int32, location assignment.Location) error {
 	var refused error
 	_, err := s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error {
-		refused = arrived(draft, topic, partition, home)
+		refused = arrived(draft, topic, partition, location)
 		return nil
 	})
 	if err != nil {
@@ -92,7 +92,7 @@ func (s *Store) Arrived(ctx context.Context, topic uuid.UUID, partition int32, h
 	return refused
 }
 
-func arrived(draft *assignment.Draft, topic uuid.UUID, partition int32, home assignment.Home) error {
+func arrived(draft *assignment.Draft, topic uuid.UUID, partition int32, location assignment.Location) error {
 	row, found := draft.Topic(topic)
 	if !found || row.State == assignment.Deleting {
 		return ErrUnknownTopic
@@ -100,13 +100,13 @@ func arrived(draft *assignment.Draft, topic uuid.UUID, partition int32, home ass
 	if partition < 0 || int(partition) >= len(row.Partitions) {
 		return ErrUnknownPartition
 	}
-	if home.Copy <= row.Partitions[partition].Copy {
+	if location.Copy <= row.Partitions[partition].Copy {
 		return nil
 	}
 	next := row.Clone()
 	p := &next.Partitions[partition]
-	p.Volume, p.Copy = recorded(home.Volume), home.Copy
-	if p.Target == home.Volume {
+	p.Volume, p.Copy = recorded(location.Volume), location.Copy
+	if p.Target == location.Volume {
 		p.Target = ""
 	}
 	draft.Put(next)

@@ -119,7 +119,7 @@ func (s *Store) Outside(t *assignment.Topic) int {
 func volumesOf(t *assignment.Topic) []string {
 	var names []string
 	for i := range t.Partitions {
-		if name := t.Partitions[i].Home().Volume; len(names) == 0 || names[len(names)-1] != name {
+		if name := t.Partitions[i].Location().Volume; len(names) == 0 || names[len(names)-1] != name {
 			names = append(names, name)
 		}
 	}
@@ -129,7 +129,7 @@ func volumesOf(t *assignment.Topic) []string {
 
 // homesAndTargets adds to volumesOf the volumes that partitions are moving to. A leader records its
 // move only afterwards, so a partition may be there already.
-func homesAndTargets(t *assignment.Topic) []string {
+func locationsAndTargets(t *assignment.Topic) []string {
 	names := volumesOf(t)
 	for _, p := range t.Partitions {
 		if p.Target != "" && !slices.Contains(names, p.Target) {

@@ -141,7 +141,7 @@ func (d *Directories) checkUseful(t Topic) error {
 		return nil
 	}
 	for _, v := range d.config.AllVolumes() {
-		holds := slices.ContainsFunc(t.Partitions, func(p assignment.Partition) bool { return p.Home().Volume == v.Name })
+		holds := slices.ContainsFunc(t.Partitions, func(p assignment.Partition) bool { return p.Location().Volume == v.Name })
 		if holds && d.open.CheckSpace(v.Path, stores.NoNode) != nil {
 			return nil //nolint:nilerr // the topic is on a full volume, as it should be
 		}

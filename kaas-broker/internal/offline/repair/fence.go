@@ -47,8 +47,8 @@ func fenceLeaders(ctx context.Context, o stores.Options, s *stores.Stores) error
 func partitionsOn(v config.Volume, listed *assignment.Assignment) (paths []string) {
 	for _, t := range listed.Topics() {
 		for index, p := range t.Partitions {
-			if home := p.Home(); t.State == assignment.Live && home.Volume == v.Name {
-				paths = append(paths, topicdir.PartitionPath(topicdir.Topic{Name: t.Name, ID: t.ID}, int32(index), storage.Epoch(home.Copy)))
+			if location := p.Location(); t.State == assignment.Live && location.Volume == v.Name {
+				paths = append(paths, topicdir.PartitionPath(topicdir.Topic{Name: t.Name, ID: t.ID}, int32(index), storage.Epoch(location.Copy)))
 			}
 		}
 	}

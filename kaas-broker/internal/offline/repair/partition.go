@@ -45,7 +45,7 @@ func (r *repair) reportShortfall(k assignment.Key, p *storage.Partition) {
 // take records a partition's directory in its row, and leads it above every earlier epoch.
 func (r *repair) take(ctx context.Context, t *topic, index int32) (*storage.Partition, error) {
 	row, label := &t.row.Partitions[index], t.label(index)
-	home, err := r.locate(ctx, t, index, label)
+	location, err := r.locate(ctx, t, index, label)
 	if err != nil {
 		return nil, err
 	}
@@ -57,11 +57,11 @@ func (r *repair) take(ctx context.Context, t *topic, index int32) (*storage.Part
 	if plan := r.plan(t, index); plan != nil {
 		highest = max(highest, plan.Highest)
 	}
-	row.Volume, row.Copy = home.Volume, home.Copy
-	if home.Volume == assignment.DefaultVolume {
+	row.Volume, row.Copy = location.Volume, location.Copy
+	if location.Volume == assignment.DefaultVolume {
 		row.Volume = ""
 	}
-	if row.Target == home.Volume {
+	if row.Target == location.Volume {
 		row.Target = ""
 	}
 	config, err := r.Config(t.row.Config)
@@ -75,39 +75,39 @@ func (r *repair) take(ctx context.Context, t *topic, index int32) (*storage.Part
 	if err := logtool.UndoMove(dir); err != nil {
 		return nil, errors.Join(err, dir.Close())
 	}
-	o := storage.TakeOptions{Label: label, Volume: r.Volumes[home.Volume], Config: config, MinEpoch: highest + epochJump}
+	o := storage.TakeOptions{Label: label, Volume: r.Volumes[location.Volume], Config: config, MinEpoch: highest + epochJump}
 	return latemarkers.Take(ctx, r.Engine, dir, o, func() (vfs.Dir, error) { return r.openPartition(t, index) })
 }
 
 func (r *repair) openPartition(t *topic, index int32) (vfs.Dir, error) {
-	home := t.row.Partitions[index].Home()
-	return topicdir.OpenPartition(r.Volumes[home.Volume], t.onDisk(), index, storage.Epoch(home.Copy))
+	location := t.row.Partitions[index].Location()
+	return topicdir.OpenPartition(r.Volumes[location.Volume], t.onDisk(), index, storage.Epoch(location.Copy))
 }
 
 // locate returns the directory to use for the partition, and creates one if there is none.
-func (r *repair) locate(ctx context.Context, t *topic, index int32, label string) (assignment.Home, error) {
-	recorded := t.row.Partitions[index].Home()
+func (r *repair) locate(ctx context.Context, t *topic, index int32, label string) (assignment.Location, error) {
+	recorded := t.row.Partitions[index].Location()
 	if d, found := newest(t.dirs[index]); found {
-		if _, listed := r.Assignments.Current().Topic(t.row.ID); listed && d.home.Volume != recorded.Volume {
-			r.reportf("partition %s: found on the volume %s instead of %s", label, d.home.Volume, recorded.Volume)
+		if _, listed := r.Assignments.Current().Topic(t.row.ID); listed && d.location.Volume != recorded.Volume {
+			r.reportf("partition %s: found on the volume %s instead of %s", label, d.location.Volume, recorded.Volume)
 		}
-		return d.home, nil
+		return d.location, nil
 	}
-	home, volume := assignment.Home{Volume: recorded.Volume}, r.Volumes[recorded.Volume]
+	location, volume := assignment.Location{Volume: recorded.Volume}, r.Volumes[recorded.Volume]
 	for _, d := range t.dirs[index] {
-		if d.home == recorded && d.HasSegments && !d.Deleted && d.Highest > storage.Epoch(d.home.Copy) {
-			return home, fmt.Errorf("its directory on the volume %s has segments and no manifest, as in an incomplete copy or a snapshot that was not atomic: %w",
-				d.home.Volume, storage.ErrNoManifest)
+		if d.location == recorded && d.HasSegments && !d.Deleted && d.Highest > storage.Epoch(d.location.Copy) {
+			return location, fmt.Errorf("its directory on the volume %s has segments and no manifest, as in an incomplete copy or a snapshot that was not atomic: %w",
+				d.location.Volume, storage.ErrNoManifest)
 		}
-		if d.home == home && d.Deleted {
+		if d.location == location && d.Deleted {
 			if err := topicdir.DestroyCopy(ctx, volume, t.onDisk(), topicdir.Copy{Partition: index}); err != nil {
-				return home, err
+				return location, err
 			}
 		}
 	}
 	growth := topicdir.Growth{Topic: t.onDisk(), New: []int32{index}, Following: t.row.Mirror.Follows()}
 	if err := topicdir.CreateAll(ctx, volume, []topicdir.Growth{growth}, r.Floor)[0]; err != nil {
-		return home, err
+		return location, err
 	}
 	if t.row.State == assignment.Kept { // a live topic may have its name
 		label += " of the soft-deleted topic with id " + t.row.ID.String()
@@ -120,5 +120,5 @@ func (r *repair) locate(ctx context.Context, t *topic, index int32, label string
 		r.reportLossf("partition %s: is on no volume, and starts EMPTY at offset 0; "+
 			"its files or its volume were lost, or it was created, deleted or moved between the snapshots", label)
 	}
-	return home, nil
+	return location, nil
 }

@@ -19,7 +19,7 @@ func (r *repair) storedSettings(t *topic) (copies []map[string]string, _ error) 
 	used := make(map[string]bool)
 	for _, dirs := range t.dirs {
 		if d, found := newest(dirs); found {
-			used[d.home.Volume] = true
+			used[d.location.Volume] = true
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(used)) {
@@ -41,7 +41,7 @@ func (r *repair) storedSettings(t *topic) (copies []map[string]string, _ error) 
 func (r *repair) storeSettings(t *topic) {
 	written := make(map[string]bool)
 	for _, p := range t.row.Partitions {
-		name := p.Home().Volume
+		name := p.Location().Volume
 		if written[name] || t.row.State != assignment.Live {
 			continue
 		}

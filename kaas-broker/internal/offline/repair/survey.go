@@ -31,7 +31,7 @@ type topic struct {
 type directory struct {
 	logtool.DirState
 
-	home assignment.Home
+	location assignment.Location
 	// Its manifest follows the source of a mirror, or accepts producers.
 	following, writable bool
 	tiered              bool // its manifest has remote segments
@@ -114,7 +114,7 @@ func scan(name string, volume *storage.Volume, topics map[uuid.UUID]*topic) erro
 			if err != nil {
 				return err
 			}
-			d, err := readDirectory(dir, assignment.Home{Volume: name, Copy: int32(c.Of)})
+			d, err := readDirectory(dir, assignment.Location{Volume: name, Copy: int32(c.Of)})
 			if err := errors.Join(err, dir.Close()); err != nil {
 				return err
 			}
@@ -124,12 +124,12 @@ func scan(name string, volume *storage.Volume, topics map[uuid.UUID]*topic) erro
 	return nil
 }
 
-func readDirectory(dir vfs.Dir, home assignment.Home) (directory, error) {
+func readDirectory(dir vfs.Dir, location assignment.Location) (directory, error) {
 	state, err := logtool.ReadDirState(dir)
 	if err != nil {
 		return directory{}, err
 	}
-	d := directory{DirState: state, home: home}
+	d := directory{DirState: state, location: location}
 	// A manifest that cannot be read says nothing. The takeover reports it if it is needed.
 	if mirror, err := logtool.ReadMirrorState(dir); err == nil {
 		d.following, d.writable = mirror.Following, !mirror.Following
@@ -143,7 +143,7 @@ func readDirectory(dir vfs.Dir, home assignment.Home) (directory, error) {
 // checkVolumes refuses to take the partitions of a volume that was left out for lost ones.
 func (r *repair) checkVolumes(row *assignment.Topic) error {
 	for _, p := range row.Partitions {
-		if name := p.Home().Volume; r.Volumes[name] == nil {
+		if name := p.Location().Volume; r.Volumes[name] == nil {
 			return fmt.Errorf("topic %s is stored on the volume %s: add it to --log-dirs (in the chart: storage.pool), "+
 				"as an empty directory if it is lost", row.Name, name)
 		}
@@ -176,14 +176,14 @@ func (r *repair) partitionsFound(t *topic) int {
 func (t *topic) growTo(count int) {
 	last, _ := newest(t.dirs[int32(count-1)])
 	for index := int32(len(t.row.Partitions)); int(index) < count; index++ {
-		home := assignment.Home{Volume: last.home.Volume}
+		location := assignment.Location{Volume: last.location.Volume}
 		if d, found := newest(t.dirs[index]); found {
-			home = d.home
+			location = d.location
 		} else if dirs := t.dirs[index]; len(dirs) > 0 {
-			home = dirs[0].home
+			location = dirs[0].location
 		}
 		t.row.Partitions = append(t.row.Partitions, assignment.Partition{
-			Volume: home.Volume, Copy: home.Copy, Assigned: assignment.NoBroker, Leader: assignment.NoBroker,
+			Volume: location.Volume, Copy: location.Copy, Assigned: assignment.NoBroker, Leader: assignment.NoBroker,
 		})
 	}
 }
@@ -196,6 +196,6 @@ func newest(dirs []directory) (directory, bool) {
 		return directory{}, false
 	}
 	return slices.MaxFunc(dirs, func(a, b directory) int {
-		return cmp.Or(cmp.Compare(a.Highest, b.Highest), cmp.Compare(b.home.Copy, a.home.Copy))
+		return cmp.Or(cmp.Compare(a.Highest, b.Highest), cmp.Compare(b.location.Copy, a.location.Copy))
 	}), true
 }

@@ -124,7 +124,7 @@ func Outside(t *assignment.Topic, members []config.Volume) int {
 	}
 	count := 0
 	for i := range t.Partitions {
-		if !allowed[t.Partitions[i].Home().Volume] {
+		if !allowed[t.Partitions[i].Location().Volume] {
 			count++
 		}
 	}

@@ -72,7 +72,7 @@ func (b Broker) Metadata() Metadata {
 	for _, topic := range b.Catalog.Snapshot().Topics() {
 		partitions := make([]Partition, topic.Partitions)
 		for i := range topic.Partitions {
-			partitions[i] = Partition{Leader: b.Cluster.Leader(topic, i), Volume: topic.Home(i).Volume}
+			partitions[i] = Partition{Leader: b.Cluster.Leader(topic, i), Volume: topic.Location(i).Volume}
 		}
 		m.Topics = append(m.Topics, Topic{Name: topic.Name, Partitions: partitions, Overrides: topic.Overrides})
 	}

@@ -122,7 +122,7 @@ func (j *Job) resting(left []Partition) (resting []Partition) {
 // allSeen reports whether every partition that had to move is listed on some volume.
 func (j *Job) allSeen(view *View) bool {
 	for place := range j.seen {
-		if view.home(place) == "" {
+		if view.location(place) == "" {
 			return false
 		}
 	}
@@ -193,8 +193,8 @@ func (j *Job) send(ctx context.Context, view *View, left []Partition) (obstacle 
 func (j *Job) destinations(ctx context.Context, view *View, resting []Partition) (map[Place]string, error) {
 	var fresh []Partition
 	for _, p := range resting {
-		if home := view.home(p.Place); slices.Contains(j.To, home) || j.From != "" && home != j.From {
-			j.chosen[p.Place] = home // which ends the move to another one
+		if location := view.location(p.Place); slices.Contains(j.To, location) || j.From != "" && location != j.From {
+			j.chosen[p.Place] = location // which ends the move to another one
 		} else if before := view.Volume(j.chosen[p.Place]); before == nil || before.Offline != nil {
 			fresh = append(fresh, p)
 		}

@@ -62,9 +62,9 @@ func (v *View) Spread(partitions []Partition, affinities map[string]affinity.Aff
 		if err != nil {
 			return nil, fmt.Errorf("partition %s has nowhere to go: %w", p.Place, err)
 		}
-		home, best := v.home(p.Place), ""
+		location, best := v.location(p.Place), ""
 		for _, name := range eligible {
-			if name != home && v.Volume(name).Offline == nil && (best == "" || free[name] > free[best]) {
+			if name != location && v.Volume(name).Offline == nil && (best == "" || free[name] > free[best]) {
 				best = name
 			}
 		}
@@ -96,8 +96,8 @@ func (v *View) Stuck(partitions []Partition) string {
 	return ""
 }
 
-// home is the volume on which a partition lies.
-func (v *View) home(p Place) string {
+// location is the volume on which a partition lies.
+func (v *View) location(p Place) string {
 	for i := range v.Volumes {
 		if _, found := slices.BinarySearchFunc(v.Volumes[i].Partitions, p, func(a Partition, b Place) int {
 			return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Index, b.Index))

@@ -13,47 +13,47 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 )
 
-// This file keeps entry.home up to date. A newer home becomes known in three ways:
+// This file keeps entry.location up to date. A newer location becomes known in three ways:
 //
-//   - The catalog reports it, from the assignment (updateHomeLocked).
-//   - A takeover finds a pointer to it, which a move has left in the old home, and fails with a
+//   - The catalog reports it, from the assignment (updateLocationLocked).
+//   - A takeover finds a pointer to it, which a move has left in the old location, and fails with a
 //     storage.MovedError (followLocked).
 //   - A takeover finds neither the partition nor a pointer (isLost), so all volumes are searched
 //     (locate). A successful search also ends in a storage.MovedError.
 
-// later returns the newer of two homes of one partition. Each move has a higher copy number than
-// those before it. The source of a home says nothing about its age: the assignment may be older
+// later returns the newer of two locations of one partition. Each move has a higher copy number than
+// those before it. The source of a location says nothing about its age: the assignment may be older
 // than what was found on the volumes, or newer.
-func later(known, reported assignment.Home) assignment.Home {
+func later(known, reported assignment.Location) assignment.Location {
 	if reported.Copy >= known.Copy {
 		return reported
 	}
 	return known
 }
 
-// updateHomeLocked records the home that the catalog reports, unless a newer one is known. If the
-// last takeover has failed in another home, the next one is queued at once, without the backoff.
-func (m *Manager) updateHomeLocked(e *entry, home assignment.Home) {
-	before := e.home
-	e.home = later(e.home, home)
-	if e.home != before && e.failure != nil {
+// updateLocationLocked records the location that the catalog reports, unless a newer one is known. If the
+// last takeover has failed in another location, the next one is queued at once, without the backoff.
+func (m *Manager) updateLocationLocked(e *entry, location assignment.Location) {
+	before := e.location
+	e.location = later(e.location, location)
+	if e.location != before && e.failure != nil {
 		m.enqueueLocked(e, false) // not urgent
 	}
 }
 
-// followLocked handles a takeover that has failed in the home tried. If a newer home is known, from
+// followLocked handles a takeover that has failed in the location that was tried. If a newer location is known, from
 // err or from the catalog, and the partition is still assigned to this broker, it queues an urgent
-// takeover in that home and returns true. After false, the caller counts the takeover as failed.
+// takeover in that location and returns true. After false, the caller counts the takeover as failed.
 //
-// The worker does not simply try again, because the new home may be on another volume. Each volume
+// The worker does not simply try again, because the new location may be on another volume. Each volume
 // has its own queue and workers, so that one volume cannot delay the takeovers on another.
-func (m *Manager) followLocked(e *entry, tried assignment.Home, err error) bool {
+func (m *Manager) followLocked(e *entry, tried assignment.Location, err error) bool {
 	var moved *storage.MovedError
 	if errors.As(err, &moved) {
-		e.home = later(e.home, assignment.Home{Volume: moved.Volume, Copy: int32(moved.Epoch)})
+		e.location = later(e.location, assignment.Location{Volume: moved.Volume, Copy: int32(moved.Epoch)})
 	}
-	hasNewerHome := e.home.Copy > tried.Copy
-	if !hasNewerHome || !e.wanted {
+	hasNewerLocation := e.location.Copy > tried.Copy
+	if !hasNewerLocation || !e.wanted {
 		return false
 	}
 	e.followed = true // the next takeover does not ask the former leader for a handover again
@@ -61,19 +61,19 @@ func (m *Manager) followLocked(e *entry, tried assignment.Home, err error) bool 
 	return true
 }
 
-// isLost reports whether a takeover has found neither the partition in its home, nor a pointer to
-// another home. An offline volume does not count, because the partition may still be on it.
+// isLost reports whether a takeover has found neither the partition in its location, nor a pointer to
+// another location. An offline volume does not count, because the partition may still be on it.
 func isLost(err error) bool {
 	return !errors.Is(err, volumes.ErrOffline) &&
 		(errors.Is(err, fs.ErrNotExist) || errors.Is(err, storage.ErrDeleted) || errors.Is(err, storage.ErrNoManifest))
 }
 
-// locate looks for a partition whose home could not be opened with the error cause. Its results are
+// locate looks for a partition whose location could not be opened with the error cause. Its results are
 // those of search. A slot never moves, so no volume is searched for it: a missing directory is lost
 // at once, provided that Slots.Replace can make a new one.
-func (m *Manager) locate(ctx context.Context, at place, home assignment.Home, cause error) error {
+func (m *Manager) locate(ctx context.Context, at place, location assignment.Location, cause error) error {
 	if topic, is := at.(topicPlace); is {
-		return m.search(ctx, topic, home, cause)
+		return m.search(ctx, topic, location, cause)
 	}
 	if errors.Is(cause, errNoDirectory) && m.options.Slots.Replace != nil {
 		return fmt.Errorf("%w: %w", errLostDirectory, cause)
@@ -81,19 +81,19 @@ func (m *Manager) locate(ctx context.Context, at place, home assignment.Home, ca
 	return cause
 }
 
-// search looks on all volumes for a partition whose home could not be opened with the error cause.
+// search looks on all volumes for a partition whose location could not be opened with the error cause.
 // That happens when the assignment was restored from a backup that is older than the last move. It
 // always returns an error:
 //
-//   - A storage.MovedError names a newer home in which the partition has had a leader.
-//   - errLostDirectory means that the home has no directory (errNoDirectory), and that no other
+//   - A storage.MovedError names a newer location in which the partition has had a leader.
+//   - errLostDirectory means that the location has no directory (errNoDirectory), and that no other
 //     volume has one either. It allows a repair to make an empty directory. The leader of that one
 //     would remove any older directory, which may be the only copy, so every volume must have been
 //     searched.
 //   - Otherwise the result is cause, with notes for the operator.
-func (m *Manager) search(ctx context.Context, at topicPlace, home assignment.Home, cause error) error {
+func (m *Manager) search(ctx context.Context, at topicPlace, location assignment.Location, cause error) error {
 	directoryMissing := errors.Is(cause, errNoDirectory)
-	last := home        // the newest home so far
+	last := location    // the newest location so far
 	searchedAll := true // every volume so far could be read
 	foundAny := false   // some volume has a directory of the partition
 	explained := cause  // with the notes; it decides nothing
@@ -110,10 +110,10 @@ func (m *Manager) search(ctx context.Context, at topicPlace, home assignment.Hom
 			searchedAll = false
 			continue
 		}
-		// A directory that has never had a leader is no home: it may be the incomplete target of a
+		// A directory that has never had a leader is no location: it may be the incomplete target of a
 		// failed move.
 		if found.wasLed {
-			last = later(last, assignment.Home{Volume: member.Name, Copy: found.ledCopy})
+			last = later(last, assignment.Location{Volume: member.Name, Copy: found.ledCopy})
 		}
 		if found.hasDirectory {
 			foundAny = true
@@ -125,7 +125,7 @@ func (m *Manager) search(ctx context.Context, at topicPlace, home assignment.Hom
 	if directoryMissing && searchedAll && !foundAny {
 		return fmt.Errorf("%w: %w", errLostDirectory, explained)
 	}
-	if last.Copy == home.Copy {
+	if last.Copy == location.Copy {
 		return explained
 	}
 	m.options.Logger.Warn().Ctx(ctx).Err(explained).Str("partition", labelOf(at.topic, at.index)).Str("volume", last.Volume).
@@ -157,6 +157,6 @@ func searchVolume(ctx context.Context, volume *storage.Volume, at topicPlace) (f
 	if err != nil {
 		return foundOnVolume{}, err // an abandoned call may still write the variables
 	}
-	// Copy.Of is the epoch of the leader that made the move, and so the copy number of the home.
+	// Copy.Of is the epoch of the leader that made the move, and so the copy number of the location.
 	return foundOnVolume{hasDirectory: exists, wasLed: led, ledCopy: int32(lastLed.Of)}, nil
 }

@@ -30,7 +30,7 @@ func afterMove(t *testing.T) (b *bench, before, after *catalog.Topic) {
 		before = b.publish("t", 1)
 		must.Succeed(t, write(t, b.led(before, 0)))
 		b.send(before, "bulk")
-		b.home(before)
+		b.location(before)
 		if places := b.places(before); !slices.Equal(places, []string{"bulk:1"}) {
 			t.Fatalf("directories %v", places)
 		}
@@ -77,8 +77,8 @@ func TestPartitionIsFoundWithAnOldAssignment(t *testing.T) {
 			must.Succeed(t, b.readable(before, 1))
 			synctest.Wait()
 			topic, _ := b.catalog.Snapshot().ByID(before.ID)
-			if home := topic.Home(0); home != (assignment.Home{Volume: "bulk", Copy: 1}) {
-				t.Errorf("recorded in %v", home)
+			if location := topic.Location(0); location != (assignment.Location{Volume: "bulk", Copy: 1}) {
+				t.Errorf("recorded in %v", location)
 			}
 		})
 	})
