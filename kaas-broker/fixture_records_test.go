@@ -110,9 +110,9 @@ func (f *fixture) restore(controller *node) {
 
 // storedState is what a volume holds of journals.
 type storedState struct {
-	identity, stamp int // the versions of cluster.json and of the volume stamp
-	logs, bound     int // partitions and slots
-	journals        []string
+	identity, volumeIdentity int // the versions of cluster.json and of the identity file
+	logs, bound              int // partitions and slots
+	journals                 []string
 }
 
 func (f *fixture) stored() storedState {
@@ -145,7 +145,7 @@ func storedOn(t *testing.T, volume vfs.FS) (s storedState) {
 			case below == path.Join(config.ClusterName, clusterdir.IdentityName):
 				s.identity = versionOf(t, dir, e.Name)
 			case below == ".kaas-volume.json":
-				s.stamp = versionOf(t, dir, e.Name)
+				s.volumeIdentity = versionOf(t, dir, e.Name)
 			case path.Base(at) == storage.JournalDir && e.IsDir:
 				// A witness counts as its journal, also where it is left alone.
 				if name := witnessName.ReplaceAllString(below, ".$1"); !slices.Contains(s.journals, name) {
@@ -174,7 +174,7 @@ func versionOf(t *testing.T, dir vfs.Dir, name string) int {
 // expectRaised checks that everything is bound, and that earlier releases are locked out.
 func (f *fixture) expectRaised() {
 	f.t.Helper()
-	if s := f.stored(); s.identity != 3 || s.stamp != 2 || s.bound != s.logs || s.logs == 0 {
+	if s := f.stored(); s.identity != 3 || s.volumeIdentity != 2 || s.bound != s.logs || s.logs == 0 {
 		f.t.Errorf("the volume has %+v", s)
 	}
 }

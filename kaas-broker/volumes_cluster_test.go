@@ -27,7 +27,7 @@ func TestClusterOpensItsVolumes(t *testing.T) {
 		t := f.t
 		time.Sleep(20 * time.Second)
 		for i, n := range f.nodes {
-			if offline := n.Report().VolumesAway; (len(offline) > 0) != (i == 2) {
+			if offline := n.Report().OfflineVolumes; (len(offline) > 0) != (i == 2) {
 				t.Errorf("broker %d: away are %+v", n.id(), offline)
 			}
 		}

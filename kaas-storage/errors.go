@@ -76,9 +76,9 @@ var (
 	ErrFutureVersion = logdir.ErrFutureVersion
 	// ErrForeignVolume: the volume's identity file names another cluster or another volume.
 	ErrForeignVolume = logdir.ErrForeignVolume
-	// ErrUnstamped: the volume's identity file, or stamp, is missing, usually because the volume is
+	// ErrNoIdentity: the volume's identity file is missing, usually because the volume is
 	// not mounted.
-	ErrUnstamped = logdir.ErrUnstamped
+	ErrNoIdentity = logdir.ErrNoIdentity
 	// ErrNotFencing: on this file system a leader would not notice a takeover, so no log is stored
 	// on it.
 	ErrNotFencing = logdir.ErrNotFencing

@@ -11,7 +11,7 @@ import (
 
 // Volume is the public face of package internal/volume. Its methods have four subjects:
 //
-//   - Identity. The identity file, or stamp, names the cluster and the volume, and says whether
+//   - Identity. The identity file names the cluster and the volume, and says whether
 //     journals are allowed. It tells the volume from an empty mount point or another cluster's
 //     volume.
 //   - Space. A volume is full when it refuses appends. Its reserve is a file that only occupies
@@ -30,7 +30,7 @@ type VolumeOptions struct {
 	Reserve   int64  // bytes set aside for when the volume is full; 0 means none
 	Slots     int    // permits: the limit of concurrent blocking file calls; 0 means 64
 	// Known requires an existing identity file. Without one the volume is probably not mounted, and
-	// OpenVolume fails with ErrUnstamped.
+	// OpenVolume fails with ErrNoIdentity.
 	Known bool
 	// MinFree and MinFreePercent are the free space at which appends stop, in bytes and in percent
 	// of the volume. The larger one applies. Space for writes in flight is always set aside.
@@ -68,7 +68,7 @@ func (v *Volume) state() *volume.Volume {
 // writes one to a new volume, and tests that claims fence.
 //
 // Errors: ErrForeignVolume, ErrFutureVersion, ErrNotFencing, and with VolumeOptions.Known,
-// ErrUnstamped.
+// ErrNoIdentity.
 func OpenVolume(filesystem vfs.FS, o VolumeOptions) (*Volume, error) {
 	core, err := volume.Open(filesystem, o.core())
 	if err != nil {
@@ -77,9 +77,9 @@ func OpenVolume(filesystem vfs.FS, o VolumeOptions) (*Volume, error) {
 	return &Volume{core, newVolumeUpkeep()}, nil
 }
 
-// CheckStamp checks the identity file as OpenVolume does, and changes nothing. It returns
-// ErrUnstamped if there is none.
-func CheckStamp(filesystem vfs.FS, o VolumeOptions) error {
+// CheckIdentity checks the identity file as OpenVolume does, and changes nothing. It returns
+// ErrNoIdentity if there is none.
+func CheckIdentity(filesystem vfs.FS, o VolumeOptions) error {
 	return volume.CheckIdentity(filesystem, o.core())
 }
 
@@ -152,8 +152,8 @@ func (v *Volume) CheckMounted() error { return v.state().CheckMounted() }
 // reports a name as missing only while the volume is mounted; see vfs.Guard.
 func (v *Volume) OpenDir(path string) (vfs.Dir, error) { return v.state().OpenDir(path) }
 
-// IsStamped reports whether any cluster has used filesystem as a volume. It changes nothing.
-func IsStamped(filesystem vfs.FS) (bool, error) { return volume.HasIdentity(filesystem) }
+// HasIdentity reports whether any cluster has used filesystem as a volume. It changes nothing.
+func HasIdentity(filesystem vfs.FS) (bool, error) { return volume.HasIdentity(filesystem) }
 
 // CheckFencing tests in a directory what claims rely on: only one Mkdir of a name succeeds, and a
 // process that holds a directory open notices its removal. It returns ErrNotFencing if the test

@@ -12,7 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 )
 
-// The cluster id is configured, so an empty cluster directory would match the data's stamp.
+// The cluster id is configured, so an empty cluster directory would match the data's identity file.
 func TestMoveClusterDir(t *testing.T) {
 	testtier.Change(t)
 	t.Parallel()

@@ -73,10 +73,10 @@ type TopicState string
 
 // The states of a topic. Only Deleting is final.
 const (
-	Making   TopicState = "making"   // its directories are not durable yet; clients do not see it
-	Live     TopicState = "live"     // it is served
-	Kept     TopicState = "kept"     // it is out of service, and its data stays
-	Deleting TopicState = "deleting" // its data is being deleted, or is gone
+	Making      TopicState = "making"   // its directories are not durable yet; clients do not see it
+	Live        TopicState = "live"     // it is served
+	SoftDeleted TopicState = "kept"     // it is out of service, and its data stays
+	Deleting    TopicState = "deleting" // its data is being deleted, or is gone
 )
 
 // Topic is one incarnation of a topic. It must not be changed once it is part of an assignment:

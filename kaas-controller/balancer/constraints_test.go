@@ -106,10 +106,10 @@ func TestSecondPlanMovesNothing(t *testing.T) {
 	}
 }
 
-// constrainedCluster has the brokers 0 to 4, 5 is leaving, 6 is away and 7 is gone.
+// constrainedCluster has the brokers 0 to 4, 5 is leaving, 6 is unreachable and 7 is gone.
 func constrainedCluster(r *rand.Rand) balancer.Cluster {
 	c := balancer.Cluster{
-		Brokers: []int32{4, 3, 2, 1, 0}, Leaving: []int32{5}, Away: []int32{6}, Suspects: []int32{r.Int32N(10)},
+		Brokers: []int32{4, 3, 2, 1, 0}, Leaving: []int32{5}, Unreachable: []int32{6}, Suspects: []int32{r.Int32N(10)},
 		Drain: all, Even: all, Separate: r.IntN(2), Loads: map[int32]float64{r.Int32N(5): 100},
 	}
 	volumes := [][]int32{nil, nil, {3, 1}, {0, 1, 2}, {5}}
@@ -150,11 +150,11 @@ func checkConstraints(c balancer.Cluster) error {
 	for t, owners := range c.Topics {
 		for i, owner := range owners {
 			p := c.Partitions[t][i]
-			allowed := slices.Concat(p.Eligible, c.Away)
+			allowed := slices.Concat(p.Eligible, c.Unreachable)
 			if p.Pin != nil {
 				allowed = []int32{*p.Pin}
 			} else if p.Eligible == nil {
-				allowed = slices.Concat(c.Brokers, c.Away)
+				allowed = slices.Concat(c.Brokers, c.Unreachable)
 			}
 			if !slices.Contains(allowed, owner) {
 				return fmt.Errorf("partition %d of topic %d is with broker %d, not one of %v", i, t, owner, allowed)

@@ -77,8 +77,8 @@ func newLayout(brokers []int32, c Cluster) *layout {
 
 // numbers returns the value in layout.owners for each broker that still has its partitions.
 func numbers(brokers []int32, c Cluster) map[int32]int {
-	number := make(map[int32]int, len(brokers)+len(c.Leaving)+len(c.Away))
-	for _, id := range c.Away {
+	number := make(map[int32]int, len(brokers)+len(c.Leaving)+len(c.Unreachable))
+	for _, id := range c.Unreachable {
 		number[id] = staying
 	}
 	for _, id := range c.Leaving {

@@ -8,9 +8,9 @@ import (
 
 // Cluster is the input of Plan, which does not change it.
 type Cluster struct {
-	Brokers []int32 // the brokers that may lead, in any order
-	Leaving []int32 // brokers that keep their partitions until others take them over
-	Away    []int32 // unreachable brokers, which keep their partitions and get no new ones
+	Brokers     []int32 // the brokers that may lead, in any order
+	Leaving     []int32 // brokers that keep their partitions until others take them over
+	Unreachable []int32 // unreachable brokers, which keep their partitions and get no new ones
 	// Topics has the assigned broker's id for each partition of each topic. Any number that is not
 	// a broker's id means unassigned.
 	Topics [][]int32

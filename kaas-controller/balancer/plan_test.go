@@ -58,7 +58,7 @@ func TestPlan(t *testing.T) {
 		{
 			name: "a broker that is away keeps what it has, and gets nothing",
 			cluster: balancer.Cluster{
-				Brokers: []int32{1, 2}, Away: []int32{3}, Topics: [][]int32{{3, 1, -1}, {3, 3, 3}}, Drain: all, Even: all,
+				Brokers: []int32{1, 2}, Unreachable: []int32{3}, Topics: [][]int32{{3, 1, -1}, {3, 3, 3}}, Drain: all, Even: all,
 			},
 			want: []move{{Partition: 2, From: -1, To: 2, Reason: balancer.Placed}},
 		},

@@ -7,9 +7,9 @@ type pool struct {
 	separate bool
 	eligible []int32 // sorted
 
-	brokers []int32 // the brokers that may get partitions; sorted
-	away    []int32 // the brokers that only keep their partitions
-	suspect bool    // all eligible brokers are suspects
+	brokers     []int32 // the brokers that may get partitions; sorted
+	unreachable []int32 // the brokers that only keep their partitions
+	suspect     bool    // all eligible brokers are suspects
 
 	members []position // in order
 	owners  []int32    // the brokers that the members count for
@@ -26,12 +26,12 @@ func (p *planner) poolOf(separate bool, eligible []int32) *pool {
 			return known
 		}
 	}
-	made := &pool{separate: separate, eligible: eligible, away: slices.Clone(p.Away)}
+	made := &pool{separate: separate, eligible: eligible, unreachable: slices.Clone(p.Unreachable)}
 	isSuspect := func(id int32) bool { return slices.Contains(p.Suspects, id) }
 	made.suspect = !slices.ContainsFunc(eligible, func(id int32) bool { return !isSuspect(id) })
 	for _, id := range slices.Compact(slices.Clone(eligible)) {
 		if isSuspect(id) && !made.suspect {
-			made.away = append(made.away, id)
+			made.unreachable = append(made.unreachable, id)
 		} else {
 			made.brokers = append(made.brokers, id)
 		}
@@ -41,7 +41,7 @@ func (p *planner) poolOf(separate bool, eligible []int32) *pool {
 }
 
 func (p *pool) keeps(id int32) bool {
-	return slices.Contains(p.brokers, id) || slices.Contains(p.away, id)
+	return slices.Contains(p.brokers, id) || slices.Contains(p.unreachable, id)
 }
 
 // balance places and evens out a pool by partition counts.
@@ -50,7 +50,7 @@ func (p *planner) balance(in *pool) {
 		return
 	}
 	p.restore(in)
-	c := Cluster{Leaving: p.Leaving, Away: in.away, Drain: p.Drain, Even: p.Even, Racks: p.Racks}
+	c := Cluster{Leaving: p.Leaving, Unreachable: in.unreachable, Drain: p.Drain, Even: p.Even, Racks: p.Racks}
 	if in.separate {
 		c.Racks = nil
 	}

@@ -23,7 +23,7 @@ func (p *planner) restore(in *pool) {
 				continue
 			}
 			p.Drain--
-		case slices.Contains(in.away, owner):
+		case slices.Contains(in.unreachable, owner):
 			continue
 		}
 		in.owners[i] = *former

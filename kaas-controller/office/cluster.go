@@ -77,7 +77,8 @@ func (o *Controller) cluster(all []table, now time.Time) balancer.Cluster {
 // describeBrokers sorts the brokers into the balancer's lists:
 //
 //   - Brokers may get partitions.
-//   - Away are alive, but have no working session. They keep their partitions, and get no new ones.
+//   - Unreachable are alive, but have no working session. They keep their partitions, and get no
+//     new ones.
 //   - Leaving are drained.
 //
 // A broker in none of these lists loses all its partitions at once. Suspects are those with recent
@@ -93,7 +94,7 @@ func (o *Controller) describeBrokers() balancer.Cluster {
 		case !b.leads() || slices.Contains(c.Brokers, id):
 			// It is fenced, or already listed.
 		case b.State == assignment.Alive && !b.available():
-			c.Away = append(c.Away, id)
+			c.Unreachable = append(c.Unreachable, id)
 		case b.rank().failsWrites():
 			// Its partitions are offline, so all move at once.
 		case b.rank().isLongAbsence():
@@ -110,12 +111,12 @@ func (o *Controller) describeBrokers() balancer.Cluster {
 }
 
 // keepsPinned reports whether a partition on a volume stays with the broker that it is pinned to.
-// It stays with a broker that is Away. Otherwise both of these must be true:
+// It stays with a broker that is Unreachable. Otherwise both of these must be true:
 //
 //   - The broker may get partitions, or is a standby for a minor reason only; see rank.keepsPins.
 //   - The broker can write to the volume, or no broker is eligible for that volume.
 func (o *Controller) keepsPinned(id int32, volume string, eligible []int32, c balancer.Cluster) bool {
-	if slices.Contains(c.Away, id) {
+	if slices.Contains(c.Unreachable, id) {
 		return true
 	}
 	b := o.brokers[id]

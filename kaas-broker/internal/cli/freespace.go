@@ -139,7 +139,7 @@ func listSpace(ctx context.Context, directories *freespace.Directories, text *pa
 	var rows [][]any
 	for _, t := range topics {
 		state := string(t.State)
-		if t.State == assignment.Kept {
+		if t.State == assignment.SoftDeleted {
 			state = "soft-deleted"
 		}
 		rows = append(rows, []any{t.Name, admin.FormatTopicID(t.ID), state, known(t.Bytes), known(t.Exclusive)})

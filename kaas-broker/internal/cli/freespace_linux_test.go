@@ -40,7 +40,7 @@ func TestFreeSpaceDeletesOnlyWhatIsMeant(t *testing.T) {
 	one := []assignment.Partition{{}}
 	topics := []*assignment.Topic{
 		{Name: "orders", ID: uuid.UUID{1}, State: assignment.Live, Partitions: one},
-		{Name: "orders", ID: uuid.UUID{2}, State: assignment.Kept, Partitions: one},
+		{Name: "orders", ID: uuid.UUID{2}, State: assignment.SoftDeleted, Partitions: one},
 		{Name: "ledger", ID: uuid.UUID{3}, State: assignment.Live, Partitions: one, Guard: assignment.Guard{Owner: "KafkaTopic a/b", Protected: true}},
 		{Name: "videos", ID: uuid.UUID{4}, State: assignment.Live, Partitions: []assignment.Partition{{}, {Volume: "bulk"}}},
 		{Name: "archive", ID: uuid.UUID{5}, State: assignment.Live, Partitions: one, Config: map[string]string{"remote.storage.enable": "true"}},

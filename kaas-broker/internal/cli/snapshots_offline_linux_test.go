@@ -179,13 +179,13 @@ func TestRestoreRefusesBadInput(t *testing.T) {
 			path := segment(in)
 			return errors.Join(os.Rename(path, in.dirs[bulk]+"/moved"), os.Symlink(in.dirs[bulk]+"/moved", path))
 		}, ".log cannot be read", " "},
-		"a missing volume":      {func(in *input) error { in.dirs = in.dirs[:1]; return nil }, "also has the volume bulk", " "},
-		"two snapshots":         {func(in *input) error { in.dirs[bulk] = other[bulk]; return nil }, "belong to different snapshots", " "},
-		"no snapshot":           {func(in *input) error { in.dirs = []string{live.data}; return nil }, live.data + " has no inventory.json", " "},
-		"no such directory":     {func(in *input) error { in.dirs[bulk] += "s"; return nil }, "no such file or directory", " "},
-		"a file in the target":  {func(in *input) error { return occupy(in.target.bulk, "notes") }, "bulk is not empty: it has notes", ""},
-		"a stamp in the target": {func(in *input) error { return occupy(in.target.data, ".kaas-volume.json") }, "data is not empty", ""},
-		"the live cluster":      {func(in *input) error { *in.target = live; return nil }, "is not empty", ""},
+		"a missing volume":               {func(in *input) error { in.dirs = in.dirs[:1]; return nil }, "also has the volume bulk", " "},
+		"two snapshots":                  {func(in *input) error { in.dirs[bulk] = other[bulk]; return nil }, "belong to different snapshots", " "},
+		"no snapshot":                    {func(in *input) error { in.dirs = []string{live.data}; return nil }, live.data + " has no inventory.json", " "},
+		"no such directory":              {func(in *input) error { in.dirs[bulk] += "s"; return nil }, "no such file or directory", " "},
+		"a file in the target":           {func(in *input) error { return occupy(in.target.bulk, "notes") }, "bulk is not empty: it has notes", ""},
+		"an identity file in the target": {func(in *input) error { return occupy(in.target.data, ".kaas-volume.json") }, "data is not empty", ""},
+		"the live cluster":               {func(in *input) error { *in.target = live; return nil }, "is not empty", ""},
 		"the snapshot itself": {func(in *input) error {
 			in.target.data, in.target.cluster = in.dirs[data], in.dirs[data]+"/__cluster"
 			return nil

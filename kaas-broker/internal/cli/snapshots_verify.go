@@ -195,7 +195,7 @@ func (p *Process) liveRoots(s *snapshots.Snapshot, dirs []vfs.Dir, paths []strin
 		if err != nil {
 			continue
 		}
-		if stamped, _ := storage.IsStamped(disk); stamped {
+		if stamped, _ := storage.HasIdentity(disk); stamped {
 			if root, err := disk.OpenDir("."); err == nil {
 				live[v.Name] = root
 			}

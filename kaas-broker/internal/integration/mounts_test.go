@@ -94,7 +94,7 @@ func TestUnsafeVolumeIsNotUsed(t *testing.T) {
 	})
 	serve(t, b)
 	testwait.Eventually(t, waitTimeout, func() error {
-		offline := b.Report().VolumesAway // empty until the first attempt to open the volume has ended
+		offline := b.Report().OfflineVolumes // empty until the first attempt to open the volume has ended
 		if len(offline) == 1 && strings.Contains(offline[0].Reason, "unsafe storage") {
 			return nil
 		}

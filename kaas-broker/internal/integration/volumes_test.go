@@ -30,15 +30,15 @@ func TestMissingVolume(t *testing.T) {
 	})
 	serve(t, b)
 	awaitReady(t, b)
-	for ctx := within(t); len(b.Report().VolumesAway) == 0 && ctx.Err() == nil; { // until the first attempt to open it
+	for ctx := within(t); len(b.Report().OfflineVolumes) == 0 && ctx.Err() == nil; { // until the first attempt to open it
 		time.Sleep(time.Millisecond)
 	}
-	if r := b.Report(); r.Status != "degraded" || len(r.VolumesAway) != 1 || r.VolumesAway[0].Volume != "bulk" || r.VolumesAway[0].Path != "/vols/bulk" {
+	if r := b.Report(); r.Status != "degraded" || len(r.OfflineVolumes) != 1 || r.OfflineVolumes[0].Volume != "bulk" || r.OfflineVolumes[0].Path != "/vols/bulk" {
 		t.Errorf("without the volume: %+v", r)
 	}
 	mounted.Store(true)
 	testwait.Eventually(t, waitTimeout, func() error {
-		if len(b.Report().VolumesAway) > 0 {
+		if len(b.Report().OfflineVolumes) > 0 {
 			return fmt.Errorf("with the volume: %+v", b.Report())
 		}
 		return nil

@@ -89,7 +89,7 @@ func (r *running) expectProblemIfFailed(t *testing.T, seen facts) {
 // finish stops the broker, and adds to the log what /healthz says and why the broker has failed.
 func (r *running) finish(log *warnings) {
 	report := r.broker.Report()
-	fmt.Fprintln(log, report.PartitionsFailed, report.VolumesAway, report.Problems)
+	fmt.Fprintln(log, report.PartitionsFailed, report.OfflineVolumes, report.Problems)
 	if err := r.stop(); err != nil {
 		fmt.Fprintln(log, err)
 	}

@@ -38,7 +38,7 @@ type countdown struct {
 // softDeleted returns the soft-deleted topics, the latest deletion first.
 func (d *deletedTopics) softDeleted() (listed []*assignment.Topic, count int) {
 	for _, t := range d.term.Assignment().Topics() {
-		if t.State == assignment.Kept {
+		if t.State == assignment.SoftDeleted {
 			listed = append(listed, t)
 		}
 	}

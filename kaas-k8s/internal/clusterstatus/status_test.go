@@ -125,7 +125,7 @@ func (w *world) keep(count int) {
 	topics := []*assignment.Topic{{ID: uuid.UUID{9, 9}, Name: "live", State: assignment.Live}}
 	for i := range count {
 		topics = append(topics, &assignment.Topic{
-			ID: uuid.UUID{1, byte(i), byte(i >> 8)}, Name: fmt.Sprint("t", i), State: assignment.Kept, KeepFor: time.Duration(i+1) * time.Hour,
+			ID: uuid.UUID{1, byte(i), byte(i >> 8)}, Name: fmt.Sprint("t", i), State: assignment.SoftDeleted, KeepFor: time.Duration(i+1) * time.Hour,
 		})
 	}
 	w.topics.Store(assignment.With(assignment.Assignment{}, topics))

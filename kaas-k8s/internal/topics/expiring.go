@@ -41,7 +41,7 @@ func (e *expiries) describe(topic string, rows []*assignment.Topic) string {
 	count := 0
 	for _, t := range rows {
 		paused := !t.PausedBeforeDeletion && strings.EqualFold(strings.TrimSpace(t.Config[cleanupPaused]), "true")
-		if t.State == assignment.Kept && !paused {
+		if t.State == assignment.SoftDeleted && !paused {
 			if count++; first == nil || t.KeepFor < first.KeepFor {
 				first = t
 			}

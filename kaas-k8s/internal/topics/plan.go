@@ -57,7 +57,7 @@ const (
 	remove   verb = "remove"   // the resource of a topic that a client has deleted
 	keep     verb = "keep"     // the topic's data, and take it out of service: its resource was deleted
 	makeWay  verb = "make way" // for data that the resource names: keep the topic's own
-	restore  verb = "restore"  // a topic whose data was kept
+	restore  verb = "restore"  // a soft-deleted topic
 	remember verb = "remember" // the declaration of a resource that is not written yet
 	write    verb = "write"    // that resource
 	declare  verb = "declare"  // what the resource says
@@ -214,7 +214,7 @@ func planData(s *situation, o *v1alpha1.KafkaTopic) (next step, decided bool) {
 	id, _ := uuid.Parse(o.Status.TopicID) // no topic has the zero id
 	row, known := s.byID(id)
 	switch {
-	case known && row.State == assignment.Kept && row.Name == s.topic && s.live == nil:
+	case known && row.State == assignment.SoftDeleted && row.Name == s.topic && s.live == nil:
 		return step{do: restore, row: row}, true
 	case !lacksData(o, s.live, s.byID):
 		return step{}, false
@@ -235,12 +235,12 @@ func planNamedData(s *situation, o *v1alpha1.KafkaTopic, text string) (next step
 		return refused(reasonDataMissing, "the data of topic id %s is that of topic %s: declare it under that name", id, row.Name), true
 	case known && row == s.live:
 		return step{}, false
-	case known && row.State == assignment.Kept && s.live == nil:
+	case known && row.State == assignment.SoftDeleted && s.live == nil:
 		return step{do: restore, row: row}, true
-	case known && row.State == assignment.Kept && s.live.Guard.Protected:
+	case known && row.State == assignment.SoftDeleted && s.live.Guard.Protected:
 		return refused(reasonRefused, "the data of topic id %s would replace the present topic, which is protected from deletion: "+
 			"remove the annotation %s or %s", id, TopicIDAnnotation, v1alpha1.AnnotationDeletionProtection), true
-	case known && row.State == assignment.Kept:
+	case known && row.State == assignment.SoftDeleted:
 		return step{do: makeWay, row: row}, true
 	case o.Annotations[StartEmptyAnnotation] == "true":
 		return step{}, false

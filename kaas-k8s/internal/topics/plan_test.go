@@ -92,7 +92,7 @@ func TestPlan(t *testing.T) {
 			name: "the same, and that one is deleted as well", rows: rows(rowOf(liveID, assignment.Live, "a")),
 			deletion: deletionOf("a", true, resourceOf("b")), want: keep,
 		},
-		{name: "after it a resource means a new topic", resources: list(resourceOf("b")), rows: rows(rowOf(otherID, assignment.Kept, "")), want: declare},
+		{name: "after it a resource means a new topic", resources: list(resourceOf("b")), rows: rows(rowOf(otherID, assignment.SoftDeleted, "")), want: declare},
 		{name: "the resource is missing from a list", rows: rows(rowOf(liveID, assignment.Live, "a")), want: remember},
 		{name: "it has another UID in a list", resources: list(resourceOf("b")), rows: rows(rowOf(liveID, assignment.Live, "a")), want: declare},
 
@@ -156,11 +156,11 @@ func TestPlan(t *testing.T) {
 		{name: "its data is given up", resources: list(resourceOf("a", withStatus(liveID), annotated(StartEmptyAnnotation, "true"))), want: declare},
 		{name: "the new topic after that", resources: list(resourceOf("a", withStatus(otherID))), rows: rows(rowOf(liveID, assignment.Live, "a")), want: show},
 		{name: "a backup of the resource with its status", resources: list(resourceOf("b", withStatus(liveID))), rows: rows(rowOf(liveID, assignment.Live, "a")), want: declare},
-		{name: "the same after the deletion", resources: list(resourceOf("b", withStatus(liveID))), rows: rows(rowOf(liveID, assignment.Kept, "")), want: restore},
-		{name: "kept data is named", resources: list(resourceOf("b", annotated(TopicIDAnnotation, otherID.String()))), rows: rows(rowOf(otherID, assignment.Kept, "")), want: restore},
+		{name: "the same after the deletion", resources: list(resourceOf("b", withStatus(liveID))), rows: rows(rowOf(liveID, assignment.SoftDeleted, "")), want: restore},
+		{name: "kept data is named", resources: list(resourceOf("b", annotated(TopicIDAnnotation, otherID.String()))), rows: rows(rowOf(otherID, assignment.SoftDeleted, "")), want: restore},
 		{
 			name: "kept data is named for a topic that has other data", resources: list(resourceOf("b", annotated(TopicIDAnnotation, otherID.String()))),
-			rows: rows(rowOf(otherID, assignment.Kept, ""), rowOf(liveID, assignment.Live, "b")), want: makeWay,
+			rows: rows(rowOf(otherID, assignment.SoftDeleted, ""), rowOf(liveID, assignment.Live, "b")), want: makeWay,
 		},
 		{name: "the named data is served", resources: list(resourceOf("b", annotated(TopicIDAnnotation, liveID.String()))), rows: rows(rowOf(liveID, assignment.Live, "b")), want: show},
 		{

@@ -35,7 +35,7 @@ func (r *reconciler) watchPurges(ctx context.Context) {
 		}
 		now := r.term.Assignment()
 		for _, t := range r.ownTopics(seen) {
-			if t.State != assignment.Kept {
+			if t.State != assignment.SoftDeleted {
 				continue
 			}
 			if row, found := now.Topic(t.ID); !found || row.State == assignment.Deleting {

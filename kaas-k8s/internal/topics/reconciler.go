@@ -157,7 +157,7 @@ func (r *reconciler) findLost(ctx context.Context, s *situation) (err error) {
 // outlived finds the topics of a name that were deleted while a resource declared them.
 func outlived(now *assignment.Assignment, topic string) (found []*assignment.Topic) {
 	for _, t := range rowsNamed(now, topic) {
-		if (t.State == assignment.Deleting || t.State == assignment.Kept) && t.Declared != nil {
+		if (t.State == assignment.Deleting || t.State == assignment.SoftDeleted) && t.Declared != nil {
 			found = append(found, t)
 		}
 	}

@@ -13,15 +13,15 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/resources"
 )
 
-// reminder is how often events repeat which topics are kept, and under which ids. API servers drop
-// events after an hour, and a controller may end before it has written one.
+// reminder is how often events repeat which topics are soft-deleted, and under which ids. API
+// servers drop events after an hour, and a controller may end before it has written one.
 const reminder = 50 * time.Minute
 
 // remindOfSoftDeleted writes these events as long as there are soft-deleted topics.
 func (r *reconciler) remindOfSoftDeleted(ctx context.Context) {
 	for {
 		for _, t := range r.ownTopics(r.term.Assignment()) {
-			if t.State == assignment.Kept && ctx.Err() == nil {
+			if t.State == assignment.SoftDeleted && ctx.Err() == nil {
 				name := objectName(t.Name, "", func(string) bool { return true })
 				gone := &v1alpha1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: r.options.Namespace}}
 				r.reportSoftDeleted(ctx, gone, t, t.KeepFor)

@@ -103,7 +103,7 @@ func (r *reconciler) remove(ctx context.Context, row *assignment.Topic) error {
 		r.view.remove(gone)
 		if mine && err == nil {
 			r.tellOfClient(ctx, o, reasonDropped, fmt.Sprintf("a client has deleted topic %s, so this KafkaTopic is deleted", row.Name))
-			if row.State == assignment.Kept {
+			if row.State == assignment.SoftDeleted {
 				r.reportSoftDeleted(ctx, o, row, row.KeepFor)
 			}
 		}
@@ -139,7 +139,7 @@ func (r *reconciler) makeWay(ctx context.Context, s *situation, named *assignmen
 	return nil
 }
 
-// restore brings back a topic that was kept.
+// restore brings back a soft-deleted topic.
 func (r *reconciler) restore(ctx context.Context, s *situation, row *assignment.Topic) error {
 	if _, err := r.term.Restore(ctx, row.ID); err != nil {
 		return err

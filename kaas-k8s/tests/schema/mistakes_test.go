@@ -118,7 +118,7 @@ func (d *declared) deletionByAClient(t *testing.T) {
 	request.Topics = []kmsg.DeleteTopicsRequestTopic{{Topic: new("orders")}}
 	_, err := request.RequestWith(t.Context(), d.kafka)
 	must.Succeed(t, err)
-	if row, _ := d.term.Assignment().Topic(live.ID); row.State != assignment.Kept || row.KeepFor < 23*time.Hour {
+	if row, _ := d.term.Assignment().Topic(live.ID); row.State != assignment.SoftDeleted || row.KeepFor < 23*time.Hour {
 		t.Errorf("the topic is %s, for %s", row.State, row.KeepFor)
 	}
 }

@@ -29,7 +29,7 @@ func TestDeletedResourceKeepsData(t *testing.T) {
 		first := c.topic("orders").ID
 		c.delete("orders")
 		c.settle()
-		if c.topic("orders") != nil || c.state(first) != assignment.Kept || c.api.Find("orders") != nil {
+		if c.topic("orders") != nil || c.state(first) != assignment.SoftDeleted || c.api.Find("orders") != nil {
 			t.Fatalf("after the deletion the topic is %s", c.state(first))
 		}
 		if !c.api.Told("TopicKept", first.String()) {
@@ -49,7 +49,7 @@ func TestDeletedResourceKeepsData(t *testing.T) {
 			metav1.SetMetaDataAnnotation(&o.ObjectMeta, topics.TopicIDAnnotation, first.String())
 		})
 		c.settle()
-		if c.state(first) != assignment.Live || c.state(second.ID) != assignment.Kept {
+		if c.state(first) != assignment.Live || c.state(second.ID) != assignment.SoftDeleted {
 			t.Errorf("the named data is %s, the other %s", c.state(first), c.state(second.ID))
 		}
 		if got := c.ready("orders"); !strings.HasPrefix(got, "True") || c.api.Find("orders").Status.TopicID != first.String() {
@@ -59,7 +59,7 @@ func TestDeletedResourceKeepsData(t *testing.T) {
 			t.Errorf("the cleanup of the restored topic is not paused: %v", config)
 		}
 		time.Sleep(25 * time.Hour)
-		if state := c.state(second.ID); state == assignment.Kept {
+		if state := c.state(second.ID); state == assignment.SoftDeleted {
 			t.Error("the data is kept for longer than a day")
 		}
 	})

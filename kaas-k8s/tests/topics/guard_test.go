@@ -240,7 +240,7 @@ func TestProtectedTopicMakesNoWay(t *testing.T) {
 		c.settle()
 		c.annotate("orders", topics.TopicIDAnnotation, kept.String())
 		c.settle()
-		if got := c.ready("orders"); c.state(kept) != assignment.Kept || !strings.Contains(got, "protected") {
+		if got := c.ready("orders"); c.state(kept) != assignment.SoftDeleted || !strings.Contains(got, "protected") {
 			c.t.Errorf("the old topic is %s; %s", c.state(kept), got)
 		}
 	})

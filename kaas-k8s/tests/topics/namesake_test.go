@@ -51,7 +51,7 @@ func TestRevertedResourceAnnouncesExpiringRecords(t *testing.T) {
 		deadline, err := time.Parse(time.RFC3339, stamp)
 		c.failUnlessCanceled(err)
 		time.Sleep(time.Until(deadline) - time.Second)
-		if c.state(id) != assignment.Kept || c.expiring("orders") != message {
+		if c.state(id) != assignment.SoftDeleted || c.expiring("orders") != message {
 			c.t.Errorf("before %s, the topic is %s: %s", stamp, c.state(id), c.expiring("orders"))
 		}
 		time.Sleep(2 * time.Minute)

@@ -94,7 +94,7 @@ func TestOnlyADeclaredTopicOutlastsAClientsDeletion(t *testing.T) {
 		c.drop("declared")
 		c.drop("scratch")
 		c.settle()
-		if c.state(declared) != assignment.Kept || c.state(scratch) == assignment.Kept {
+		if c.state(declared) != assignment.SoftDeleted || c.state(scratch) == assignment.SoftDeleted {
 			t.Errorf("the declared topic is %s, and the client's own %s", c.state(declared), c.state(scratch))
 		}
 	})

@@ -20,7 +20,7 @@ func TestSoftDeletionByAClient(t *testing.T) {
 			c.api.Refuse(outage)
 			c.drop("orders")
 			c.settle()
-			if c.state(id) != assignment.Kept || outage == nil && c.api.Find("orders") != nil {
+			if c.state(id) != assignment.SoftDeleted || outage == nil && c.api.Find("orders") != nil {
 				c.t.Fatalf("the deleted topic is %s, its resource %v", c.state(id), c.api.Find("orders"))
 			}
 			_, err := c.term.Restore(c.t.Context(), id)

@@ -217,7 +217,7 @@ func TestFullVolumeIsTriedAtATakeover(t *testing.T) {
 }
 
 // FuzzStamp opens a volume with any identity file: it is this one's, or the error says what it is.
-func FuzzStamp(f *testing.F) {
+func FuzzIdentityFile(f *testing.F) {
 	f.Add(`{"version":1,"clusterId":"c","volumeId":"v"}`)
 	f.Add(`{"version":2,"clusterId":"c","volumeId":"v"}`)
 	f.Add(`{"version":1,"clusterId":"c","volumeId":"w"}`)
@@ -235,7 +235,7 @@ func FuzzStamp(f *testing.F) {
 				t.Fatalf("undocumented error %v", err)
 			}
 			if kept, err := vfs.ReadFile(root, ".kaas-volume.json", 1<<20); err != nil || string(kept) != content {
-				t.Fatalf("the stamp %q became %q, %v", content, kept, err)
+				t.Fatalf("the identity file %q became %q, %v", content, kept, err)
 			}
 		})
 	})

@@ -323,7 +323,7 @@ func TestHandoverAndDisableLeaveNoJournal(t *testing.T) {
 	})
 }
 
-func TestNoJournalWhereTheStampForbidsIt(t *testing.T) {
+func TestNoJournalWhereTheIdentityFileForbidsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newJournalBroker(t, newJournalServer(), "a", alwaysJournaled)
 		must.Succeed(t, a.volume.AllowJournals(false))

@@ -13,7 +13,7 @@ import (
 )
 
 // Brokers of a new cluster start together, and the first one raises the identity file's version.
-func TestVolumeOpensWhileItsStampIsReplaced(t *testing.T) {
+func TestVolumeOpensWhileItsIdentityFileIsReplaced(t *testing.T) {
 	server, o := fileserver.New(fileserver.Policy{}), storage.VolumeOptions{ClusterID: "c", ID: "v"}
 	first, err := storage.OpenVolume(server.Client("a").Process("a"), o)
 	must.Succeed(t, err)
@@ -30,13 +30,13 @@ func TestVolumeOpensWhileItsStampIsReplaced(t *testing.T) {
 	}
 }
 
-func TestStampThatReadsAsEmptyIsReadAgain(t *testing.T) {
+func TestIdentityFileThatReadsAsEmptyIsReadAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem, o := vfs.NewMem(1<<20), storage.VolumeOptions{ClusterID: "c", ID: "v"}
 		_, err := storage.OpenVolume(mem, o)
 		must.Succeed(t, err)
 		reads := 0
-		must.Succeed(t, storage.CheckStamp(faultfs.NewFault(mem, func(op vfs.Op) error {
+		must.Succeed(t, storage.CheckIdentity(faultfs.NewFault(mem, func(op vfs.Op) error {
 			if op.Kind == vfs.OpReadAt && !op.After {
 				if reads++; reads <= 2 {
 					return io.EOF
@@ -45,7 +45,7 @@ func TestStampThatReadsAsEmptyIsReadAgain(t *testing.T) {
 			return nil
 		}), o))
 		if reads != 3 {
-			t.Errorf("the stamp was read %d times, want 3", reads)
+			t.Errorf("the identity file was read %d times, want 3", reads)
 		}
 	})
 }

@@ -25,7 +25,7 @@ var (
 	ErrMoved              = errors.New("partition has moved to another volume")
 	ErrFutureVersion      = errors.New("written by a later version")
 	ErrForeignVolume      = errors.New("volume belongs to another cluster")
-	ErrUnstamped          = errors.New("volume has no identity file")
+	ErrNoIdentity         = errors.New("volume has no identity file")
 	ErrNotFencing         = errors.New("this file system cannot fence")
 	ErrRemovalUnnoticed   = fmt.Errorf("%w: a removed claim still passes its check", ErrNotFencing)
 )

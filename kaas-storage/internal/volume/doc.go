@@ -25,7 +25,7 @@
 //   - A tail is a partition's bytes after its recovery point. A takeover copies them, and a
 //     checkpoint shortens the tail by advancing that point.
 //   - A permit is a place in the semaphore that bounds the blocking file calls on a volume.
-//   - The identity file, which the broker calls the volume's stamp, names the cluster and the
+//   - The identity file names the cluster and the
 //     volume, so that a wrong mount is noticed.
 //   - A volume fences if a leader notices the removal of its claim there. The probe tests that; see
 //     package claim.

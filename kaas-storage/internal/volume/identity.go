@@ -77,7 +77,7 @@ func compareIdentity(root vfs.Dir, o Options) (identified bool, err error) {
 	s, err := readIdentity(root)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && o.Known:
-		return false, fmt.Errorf("%s: %w", root.Path(), logdir.ErrUnstamped)
+		return false, fmt.Errorf("%s: %w", root.Path(), logdir.ErrNoIdentity)
 	case errors.Is(err, fs.ErrNotExist):
 		return false, nil
 	case err != nil:

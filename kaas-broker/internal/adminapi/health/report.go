@@ -79,7 +79,7 @@ type Report struct {
 	// Path and error of a mount that only a restart can repair.
 	DeadMount string `json:"dead_mount,omitempty"`
 	// Offline volumes. This broker does not serve their partitions.
-	VolumesAway []AwayVolume `json:"volumes_away"`
+	OfflineVolumes []OfflineVolume `json:"volumes_away"`
 	// The file system of each volume and of the cluster directory.
 	FileSystems []FileSystem `json:"file_systems"`
 	// The messages of problem_list that have no field of their own, without warnings.
@@ -157,8 +157,8 @@ type UnsafeVolume struct {
 	InService bool `json:"in_service"`
 }
 
-// AwayVolume is an offline volume: this broker cannot use it.
-type AwayVolume struct {
+// OfflineVolume is an offline volume: this broker cannot use it.
+type OfflineVolume struct {
 	// Name of the volume.
 	Volume string `json:"volume"`
 	// Directory of the volume.

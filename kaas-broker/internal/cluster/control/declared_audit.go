@@ -61,7 +61,7 @@ func topicFacts(t *assignment.Topic) map[string]string {
 		return nil
 	}
 	facts := map[string]string{"partitions": strconv.Itoa(len(t.Partitions)), "state": string(t.State)}
-	if t.State == assignment.Kept {
+	if t.State == assignment.SoftDeleted {
 		facts["state"] = "soft-deleted"
 	}
 	if t.ReplicationFactor != 0 {

@@ -32,7 +32,7 @@ func (m *Manager) checkDamage(ctx context.Context) error {
 			keep := m.cloneID != uuid.Nil || m.known == nil || len(m.known.Snapshots) > 0
 			m.mu.Unlock()
 			for _, d := range reports {
-				if row, known := m.Assignments.Current().Topic(d.TopicID); known && row.State == assignment.Kept {
+				if row, known := m.Assignments.Current().Topic(d.TopicID); known && row.State == assignment.SoftDeleted {
 					continue // it shows again after an undeletion
 				}
 				if m.mayBeLive(d) {

@@ -47,7 +47,8 @@ func (s *Store) Available() []Root {
 	return roots
 }
 
-// Allow makes the stamps of the available volumes allow journals. It writes only those that do not.
+// Allow makes the identity files of the available volumes allow journals. It writes only those that
+// do not.
 func (s *Store) Allow(ctx context.Context) error {
 	var roots []Root
 	for _, r := range s.Available() {

@@ -44,9 +44,9 @@ func (p partition) String() string {
 }
 
 // SoftDeleted unbinds the partitions of soft-deleted topics that a dead leader has left bound. They
-// would keep its journal from being removed for as long as the topic is kept.
+// would keep its journal from being removed for as long as the topic is soft-deleted.
 func (u *Unbinder) SoftDeleted(ctx context.Context) error {
-	return u.each(ctx, partitionsIn(u.Current(), assignment.Kept), func(_ partition, dir vfs.Dir) (bool, error) {
+	return u.each(ctx, partitionsIn(u.Current(), assignment.SoftDeleted), func(_ partition, dir vfs.Dir) (bool, error) {
 		journal, err := logtool.BoundJournal(dir)
 		return journal != "", err
 	})

@@ -42,7 +42,7 @@ type cluster struct {
 func inCluster(t *testing.T, test func(*testing.T, *cluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		a := assignment.With(assignment.Assignment{Version: assignment.Version{Epoch: 1}, Brokers: []assignment.Broker{{ID: 1}, {ID: 2}}},
-			[]*assignment.Topic{{Name: "live", ID: live.Topic, State: assignment.Live}, {Name: "kept", ID: kept.Topic, State: assignment.Kept}})
+			[]*assignment.Topic{{Name: "live", ID: live.Topic, State: assignment.Live}, {Name: "kept", ID: kept.Topic, State: assignment.SoftDeleted}})
 		test(t, &cluster{t: t, disk: faultfs.NewCrash(0), assignment: a})
 	})
 }

@@ -124,8 +124,8 @@ func contains(outer, inner string) bool {
 // afterwards would not be enough, because a configured id is the same in both.
 func openClusterDir(ctx context.Context, o Options, data, cluster vfs.FS, path string) (*clusterdir.Dir, error) {
 	c := o.Config
-	// The stamp is written after the cluster id, so brokers that start together do not refuse.
-	stamped, err := storage.IsStamped(data)
+	// The identity file is written after the cluster id, so brokers that start together do not refuse.
+	identified, err := storage.HasIdentity(data)
 	if err != nil {
 		return nil, fmt.Errorf("data directory %s: %w", c.DataDir, err)
 	}
@@ -135,7 +135,7 @@ func openClusterDir(ctx context.Context, o Options, data, cluster vfs.FS, path s
 		}
 	}
 	dir, err := clusterdir.Open(ctx, cluster, clusterdir.Options{
-		Path: path, ClusterID: c.ClusterID, MustExist: stamped, Restore: o.Restore, AllowUnsafe: c.Storage.AllowUnsafe, Logger: o.Logger,
+		Path: path, ClusterID: c.ClusterID, MustExist: identified, Restore: o.Restore, AllowUnsafe: c.Storage.AllowUnsafe, Logger: o.Logger,
 		Level: formats.Level, MaxLevel: formats.Level,
 	})
 	switch {

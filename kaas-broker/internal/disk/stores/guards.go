@@ -113,8 +113,8 @@ func refuseUnused(o Options) error {
 		return err
 	}
 	defer disk.Close()
-	stamped, err := storage.IsStamped(disk)
-	if err == nil && !stamped {
+	identified, err := storage.HasIdentity(disk)
+	if err == nil && !identified {
 		return fmt.Errorf("data directory %s %w: restore it first", c.DataDir, ErrUnused)
 	}
 	return err

@@ -32,7 +32,7 @@ func refuseKafkaData(directory vfs.FS) error {
 	if name == "" {
 		return nil
 	}
-	if stamped, err := storage.IsStamped(directory); err != nil || stamped {
+	if identified, err := storage.HasIdentity(directory); err != nil || identified {
 		return err
 	}
 	return kafkaDataError(name)

@@ -27,7 +27,7 @@ import (
 // Otherwise the operator has to say that it is new, with Init, or the platform, with
 // Options.MayCreateCluster. These checks only read, and come before anything is created.
 
-const stampName = ".kaas-volume.json"
+const volumeIdentityName = ".kaas-volume.json"
 
 // directory is what a broker finds at a configured path.
 type directory struct {
@@ -85,7 +85,7 @@ func (d directory) isEmpty() bool {
 }
 
 // isUsed reports whether a broker has given the directory a volume's or a cluster's id.
-func (d directory) isUsed() bool { return d.has(stampName) || d.has(clusterdir.IdentityName) }
+func (d directory) isUsed() bool { return d.has(volumeIdentityName) || d.has(clusterdir.IdentityName) }
 
 // String describes a directory that is not used.
 func (d directory) String() string {
@@ -131,10 +131,10 @@ func (o Options) findDoubt() (string, error) {
 		return "", err
 	}
 	switch {
-	case data.has(stampName) && !cluster.has(clusterdir.IdentityName) && !cluster.has(slotsName):
-		// The stamp is written after the cluster id. With the slots, only that id is lost.
+	case data.has(volumeIdentityName) && !cluster.has(clusterdir.IdentityName) && !cluster.has(slotsName):
+		// The identity file is written after the cluster id. With the slots, only that id is lost.
 		return "", otherClusterDir(c, clusterdir.ErrMissing)
-	case data.has(stampName), kafkaEntry(data.entries) != "": // refuseKafkaData has better advice
+	case data.has(volumeIdentityName), kafkaEntry(data.entries) != "": // refuseKafkaData has better advice
 		return "", nil
 	case cluster.isUsed() && isSeparate(c):
 		return o.doubtDataOfCluster()
@@ -148,7 +148,8 @@ func (o Options) findDoubt() (string, error) {
 	return o.doubt(cluster, isShared(data.mount))
 }
 
-// doubtDataOfCluster examines a data directory without a stamp, beside a cluster directory that has an id.
+// doubtDataOfCluster examines a data directory without an identity file, beside a cluster directory
+// that has an id.
 func (o Options) doubtDataOfCluster() (string, error) {
 	c := o.Config
 	root, err := o.OpenFS.Dir(c.ClusterDir, ".")
@@ -161,15 +162,16 @@ func (o Options) doubtDataOfCluster() (string, error) {
 		return "", fmt.Errorf("cluster directory %s: %w", c.ClusterDir, err)
 	}
 	assigned := err == nil
-	// The assignment is written after the stamp, so brokers that start together read in this order.
+	// The assignment is written after the identity file, so brokers that start together read in
+	// this order.
 	data, err := o.OpenFS.examine("data directory", c.DataDir)
 	switch {
-	case err != nil || data.has(stampName):
+	case err != nil || data.has(volumeIdentityName):
 		return "", err
 	case !assigned:
 		return o.doubt(data, true)
 	case slices.ContainsFunc(a.Topics(), func(t *assignment.Topic) bool { return data.has(t.Name) }), data.has(assignmentVersionName):
-		return "", nil // it has only lost its stamp
+		return "", nil // it has only lost its identity file
 	case hasLiveTopic(a):
 		return "", fmt.Errorf("%s, and cluster directory %s has topics: %w", data, c.ClusterDir, ErrNotMounted)
 	case data.has(InitName):

@@ -193,7 +193,7 @@ func TestNewVolumeNeedsItsMount(t *testing.T) {
 			must.Succeed(t, err)
 			defer s.Close()
 			if strings.Contains(flags, "--node-id") {
-				must.Succeed(t, s.Claim.Take(t.Context())) // only the active controller stamps a volume
+				must.Succeed(t, s.Claim.Take(t.Context())) // only the active controller writes an identity file
 			}
 			before := m.files()
 			_, _, err = s.Volumes.OpenAll(t.Context())

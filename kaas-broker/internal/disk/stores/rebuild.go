@@ -41,7 +41,7 @@ func rebuildIdentity(o Options, data, cluster vfs.FS, path string) error {
 // CheckReplacement refuses to put a new cluster directory at a path that is evidently wrong. It returns
 // the cluster id of the data directory.
 func (o Options) CheckReplacement(dataDir vfs.Dir) (clusterID string, _ error) {
-	id, err := stampedID(dataDir)
+	id, err := volumeClusterID(dataDir)
 	if err != nil {
 		return "", fmt.Errorf("read the cluster id from .kaas-volume.json in the data directory: %w", err)
 	}
@@ -68,15 +68,15 @@ func (open Opener) isClusterDir(path, id string) bool {
 	return err == nil && json.Unmarshal(text, &identity) == nil && identity.ClusterID == id && identity.State == ""
 }
 
-func stampedID(volume vfs.Dir) (string, error) {
-	var stamp struct {
+func volumeClusterID(volume vfs.Dir) (string, error) {
+	var identity struct {
 		ClusterID string `json:"clusterId"`
 	}
-	text, err := vfs.ReadFile(volume, stampName, 64<<10)
+	text, err := vfs.ReadFile(volume, volumeIdentityName, 64<<10)
 	if err == nil {
-		err = json.Unmarshal(text, &stamp)
+		err = json.Unmarshal(text, &identity)
 	}
-	return stamp.ClusterID, err
+	return identity.ClusterID, err
 }
 
 // refuseForeign keeps the id from being written into a directory of another cluster.
@@ -88,7 +88,7 @@ func (open Opener) refuseForeign(path, id string) error {
 	}
 	if root, err := open.Dir(path, "."); err == nil {
 		defer root.Close()
-		if other, err := stampedID(root); err == nil && other != id {
+		if other, err := volumeClusterID(root); err == nil && other != id {
 			return fmt.Errorf("%s belongs to the cluster %s, and the data directory to %s: correct --cluster-dir", path, other, id)
 		}
 	}

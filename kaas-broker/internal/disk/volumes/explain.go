@@ -9,7 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// errNew means that the volume is new, and another broker has to stamp it first.
+// errNew means that the volume is new, and another broker has to write its identity file first.
 var errNew = errors.New("it is new, and the controller of the cluster has not opened it yet; is it mounted there, too?")
 
 // explain says what to do about a path that cannot be opened.
@@ -24,12 +24,12 @@ func explain(err error) error {
 	}
 }
 
-// explainStamp says what to do about a directory that is not the volume.
-func (m *monitor) explainStamp(err error, known bool) error {
+// explainIdentity says what to do about a directory that is not the volume.
+func (m *monitor) explainIdentity(err error, known bool) error {
 	switch {
 	case errors.Is(err, storage.ErrForeignVolume):
 		return fmt.Errorf("that is another volume, so check the path: %w", err)
-	case !errors.Is(err, storage.ErrUnstamped):
+	case !errors.Is(err, storage.ErrNoIdentity):
 		return explain(err)
 	case known:
 		return fmt.Errorf("its file system is probably not mounted: mount it. If it is lost for good and this is its replacement, "+

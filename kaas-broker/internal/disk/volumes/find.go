@@ -49,10 +49,11 @@ func (m *monitor) examine(fs vfs.FS) (*storage.Volume, error) {
 	o := m.pool.options.Volume
 	o.ID = m.member.Name
 	if before := m.volume(); before != nil {
-		if err := storage.CheckStamp(fs, o); err != nil {
-			return nil, m.explainStamp(err, true)
+		if err := storage.CheckIdentity(fs, o); err != nil {
+			return nil, m.explainIdentity(err, true)
 		}
-		// An evicted mount may still report its free space, so the stamp is looked for there, too.
+		// An evicted mount may still report its free space, so the identity file is looked for
+		// there, too.
 		if before.Refresh() == nil && before.CheckMounted() == nil {
 			return before, nil
 		}
@@ -76,11 +77,11 @@ func (m *monitor) keepKnown(ctx context.Context) {
 	})
 }
 
-// open opens a volume, and stamps a new one.
+// open opens a volume, and writes the identity file of a new one.
 //
-// Only the holder of the cluster directory's claim stamps, and never a volume that is already
+// Only the holder of the cluster directory's claim writes one, and never on a volume that is already
 // known, so a broker on which the volume is not mounted does not take another directory for it. The
-// volume is recorded as known after it is stamped, so a crash in between only repeats this step.
+// volume is recorded as known after it has the file, so a crash in between only repeats this step.
 func (m *monitor) open(fs vfs.FS, o storage.VolumeOptions) (*storage.Volume, error) {
 	cluster := m.pool.options.Cluster
 	known, err := cluster.VolumeKnown(o.ID)
@@ -95,7 +96,7 @@ func (m *monitor) open(fs vfs.FS, o storage.VolumeOptions) (*storage.Volume, err
 	o.Known = known || cluster.CheckClaim() != nil
 	v, err := storage.OpenVolume(fs, o)
 	if err != nil {
-		return nil, m.explainStamp(err, known)
+		return nil, m.explainIdentity(err, known)
 	}
 	if !known {
 		if err := cluster.KnowVolume(o.ID); err != nil {

@@ -11,9 +11,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// OpenAll opens each volume once, for a command that does not call Run. unstamped are the new volumes,
+// OpenAll opens each volume once, for a command that does not call Run. unidentified are the new volumes,
 // which it opens only with the claim on the cluster directory. Any other offline volume is an error.
-func (p *Pool) OpenAll(ctx context.Context) (opened map[string]*storage.Volume, unstamped []string, _ error) {
+func (p *Pool) OpenAll(ctx context.Context) (opened map[string]*storage.Volume, unidentified []string, _ error) {
 	opened = map[string]*storage.Volume{assignment.DefaultVolume: p.Default()}
 	call := vfs.BoundedCall{OverdueAfter: hangTimeout, Overdue: func() (time.Duration, error) { return 0, errHangs }}
 	for _, m := range p.members {
@@ -27,7 +27,7 @@ func (p *Pool) OpenAll(ctx context.Context) (opened map[string]*storage.Volume, 
 		})
 		switch {
 		case errors.Is(err, errNew):
-			unstamped = append(unstamped, m.Name)
+			unidentified = append(unidentified, m.Name)
 		case err != nil:
 			return nil, nil, fmt.Errorf("%w: %s: %w", ErrOffline, m.Name, err)
 		default:
@@ -35,5 +35,5 @@ func (p *Pool) OpenAll(ctx context.Context) (opened map[string]*storage.Volume, 
 			p.Replace(m.Name, volume, nil)
 		}
 	}
-	return opened, unstamped, nil
+	return opened, unidentified, nil
 }

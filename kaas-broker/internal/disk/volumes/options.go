@@ -24,7 +24,8 @@ type Options struct {
 	Open func(config.Volume) (vfs.FS, error)
 	// Volume has the options for opening volumes. The pool fills in ID and Known.
 	Volume storage.VolumeOptions
-	// Cluster remembers which volumes have a stamp. The holder of its claim stamps new ones.
+	// Cluster remembers which volumes have an identity file. The holder of its claim writes those
+	// of new ones.
 	Cluster *clusterdir.Dir
 	// AdmitNew is asked before a volume that the cluster does not know is opened. An error keeps it offline.
 	AdmitNew func(config.Volume) error

@@ -79,7 +79,7 @@ func TestUnmountedVolumeIsNotMadeAnew(t *testing.T) {
 				p, _ = m.start(t, true)
 			}
 			time.Sleep(longest)
-			if _, err := p.Volume("a"); !errors.Is(err, volumes.ErrOffline) || !errors.Is(err, storage.ErrUnstamped) {
+			if _, err := p.Volume("a"); !errors.Is(err, volumes.ErrOffline) || !errors.Is(err, storage.ErrNoIdentity) {
 				t.Errorf("restarted %v, unmounted: %v", restarted, err)
 			}
 			if entries := content(t, empty); len(entries) > 0 {
@@ -115,7 +115,7 @@ func TestRealDirectoryIsReplaced(t *testing.T) {
 		must.Succeed(t, os.Rename(path, aside))
 		must.Succeed(t, os.Mkdir(path, 0o700))
 		time.Sleep(longest)
-		if _, err := p.Volume("a"); !errors.Is(err, storage.ErrUnstamped) {
+		if _, err := p.Volume("a"); !errors.Is(err, storage.ErrNoIdentity) {
 			t.Errorf("replaced by an empty directory: %v", err)
 		}
 		must.Succeed(t, os.Remove(path)) // it is still empty
@@ -135,7 +135,7 @@ func TestNewVolumeIsLeftToTheController(t *testing.T) {
 		other.mount("/b", vfs.NewMem(0)) // where nothing is mounted on this machine
 		p, _ := other.start(t, false)
 		time.Sleep(longest)
-		if _, err := p.Volume("a"); !errors.Is(err, storage.ErrUnstamped) {
+		if _, err := p.Volume("a"); !errors.Is(err, storage.ErrNoIdentity) {
 			t.Errorf("a volume that the controller has not seen: %v", err)
 		}
 		controller.mount("/a", shared)
@@ -143,7 +143,7 @@ func TestNewVolumeIsLeftToTheController(t *testing.T) {
 		controller.start(t, true)
 		time.Sleep(longest)
 		usable(t, p, "a")
-		if _, err := p.Volume("b"); !errors.Is(err, storage.ErrUnstamped) {
+		if _, err := p.Volume("b"); !errors.Is(err, storage.ErrNoIdentity) {
 			t.Errorf("a volume that is mounted on the controller only: %v", err)
 		}
 	})

@@ -74,7 +74,7 @@ func TestLeader(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			topic := &assignment.Topic{Name: "t", ID: uuid.New(), State: assignment.Live, Partitions: []assignment.Partition{test.row}}
 			softDeleted := topic.Clone()
-			softDeleted.ID, softDeleted.Name, softDeleted.State = uuid.New(), "kept", assignment.Kept
+			softDeleted.ID, softDeleted.Name, softDeleted.State = uuid.New(), "kept", assignment.SoftDeleted
 			a := assignment.With(assignment.Assignment{Controller: other, Brokers: brokers(), Slots: []assignment.Partition{test.row}}, []*assignment.Topic{topic, softDeleted})
 			view := viewOf(a, test.own)
 			got := view.Leader(&catalog.Topic{ID: topic.ID}, 0)

@@ -82,7 +82,7 @@ func (d *Deleted) mark(ctx context.Context, m coordinator.Marker, at coordinator
 	switch {
 	case !found || topic.State == assignment.Deleting:
 		return nil
-	case topic.State != assignment.Kept:
+	case topic.State != assignment.SoftDeleted:
 		return errBehind // the next attempt goes to the leader of the restored topic
 	}
 	if err := d.checkClosed(topic.ID); err != nil {

@@ -33,7 +33,6 @@
 //   - Orphans are the former directories of a moved partition. A sweep removes them, and the
 //     remains of failed moves.
 //   - A bound partition may have records that are durable only in a shared journal.
-//   - A volume's stamp is its identity file.
 //
 // Life cycle: New, Run until its context ends, Shutdown or Close. A Manager is safe for concurrent
 // use.

@@ -98,7 +98,7 @@ func (e *entry) damage() Damage {
 }
 
 // damageOf returns the error about damage to a partition's data that err contains, or nil. An
-// offline volume is no such damage, even if its stamp is corrupt.
+// offline volume is no such damage, even if its identity file is corrupt.
 func damageOf(err error) error {
 	corrupt, isCorrupt := errors.AsType[*storage.CorruptionError](err)
 	switch {

@@ -98,7 +98,7 @@ func (f *Follower) Assignment() *assignment.Assignment {
 func (f *Follower) SoftDeleted() map[uuid.UUID]bool {
 	ids := map[uuid.UUID]bool{}
 	for _, t := range f.Assignment().Topics() {
-		if t.State == assignment.Kept {
+		if t.State == assignment.SoftDeleted {
 			ids[t.ID] = true
 		}
 	}

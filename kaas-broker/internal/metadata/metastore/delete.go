@@ -66,7 +66,7 @@ func (s *Store) deleteRow(draft *assignment.Draft, id uuid.UUID, request string,
 	if found && isDeleted(row) && request != "" && row.Request == request {
 		return nil // by an earlier attempt, which may still be under way
 	}
-	if !found || row.State != assignment.Live && (row.State != assignment.Kept || keepFor(row) > 0) {
+	if !found || row.State != assignment.Live && (row.State != assignment.SoftDeleted || keepFor(row) > 0) {
 		return ErrUnknownTopic
 	}
 	if err := s.mayDelete(row); err != nil {
@@ -81,5 +81,5 @@ func (s *Store) deleteRow(draft *assignment.Draft, id uuid.UUID, request string,
 
 // isDeleted includes soft-deleted topics.
 func isDeleted(row *assignment.Topic) bool {
-	return row.State == assignment.Deleting || row.State == assignment.Kept
+	return row.State == assignment.Deleting || row.State == assignment.SoftDeleted
 }

@@ -98,7 +98,7 @@ func TestVolumeThatIsBrieflyFullPurgesNothing(t *testing.T) {
 		}
 		kept := func() (count int) {
 			for _, id := range ids {
-				if row, _ := p.assignments.Current().Topic(id); row.State == assignment.Kept {
+				if row, _ := p.assignments.Current().Topic(id); row.State == assignment.SoftDeleted {
 					count++
 				}
 			}

@@ -33,7 +33,7 @@ func (s *Store) Keep(ctx context.Context, id uuid.UUID, keepFor time.Duration) e
 		refused = nil
 		row, found := draft.Topic(id)
 		switch {
-		case found && row.State == assignment.Kept:
+		case found && row.State == assignment.SoftDeleted:
 			return nil
 		case !found || row.State != assignment.Live:
 			refused = ErrUnknownTopic
@@ -52,7 +52,7 @@ func (s *Store) Keep(ctx context.Context, id uuid.UUID, keepFor time.Duration) e
 
 func softDeleted(row *assignment.Topic, keepFor time.Duration) *assignment.Topic {
 	next := row.Clone()
-	next.State, next.KeepFor, next.Declared = assignment.Kept, keepFor, nil
+	next.State, next.KeepFor, next.Declared = assignment.SoftDeleted, keepFor, nil
 	next.Guard, next.PausedBeforeDeletion = assignment.Guard{}, topicconfig.IsCleanupPaused(row.Config)
 	if keepFor <= 0 {
 		next.State = assignment.Deleting
@@ -63,7 +63,7 @@ func softDeleted(row *assignment.Topic, keepFor time.Duration) *assignment.Topic
 // expires reports whether a topic is soft-deleted and its time runs. A repair stops that time by
 // pausing the cleanup of a deleted topic, because the deletion itself may be outdated.
 func expires(t *assignment.Topic) bool {
-	return t.State == assignment.Kept && (t.PausedBeforeDeletion || !topicconfig.IsCleanupPaused(t.Config))
+	return t.State == assignment.SoftDeleted && (t.PausedBeforeDeletion || !topicconfig.IsCleanupPaused(t.Config))
 }
 
 // isPurgeable reports whether a topic may be purged before its time, to make room. A tiered topic may
@@ -184,7 +184,7 @@ func (s *Store) expireSoftDeleted(ctx context.Context, a *assignment.Assignment,
 	_, err := s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error {
 		for id, c := range countdowns {
 			t, found := draft.Topic(id)
-			if !found || t.State != assignment.Kept {
+			if !found || t.State != assignment.SoftDeleted {
 				continue
 			}
 			row := t.Clone()

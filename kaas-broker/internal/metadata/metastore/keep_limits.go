@@ -85,7 +85,7 @@ func (s *Store) addUsage(u *prefixUsage, t *assignment.Topic, now time.Time) {
 	switch t.State {
 	case assignment.Live:
 		u.livePartitions += len(t.Partitions)
-	case assignment.Kept:
+	case assignment.SoftDeleted:
 		u.deletedPartitions += len(t.Partitions)
 	default:
 		return

@@ -34,7 +34,7 @@ func TestDeletionOfAPausedTopicExpires(t *testing.T) {
 				_, err := p.assignments.Change(t.Context(), func(draft *assignment.Draft) error {
 					row, _ := draft.Topic(repaired)
 					row = row.Clone()
-					row.State, row.KeepFor = assignment.Kept, time.Minute
+					row.State, row.KeepFor = assignment.SoftDeleted, time.Minute
 					draft.Put(row)
 					return nil
 				})

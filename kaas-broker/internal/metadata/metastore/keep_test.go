@@ -11,7 +11,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// The time of a topic begins when it is kept, however long the controller had nothing to do before.
+// The time of a topic begins when it is soft-deleted, however long the controller had nothing to do
+// before.
 func TestSoftDeletedTopicHasItsWholeTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := start(t, vfs.NewMem(64<<20))
@@ -21,11 +22,11 @@ func TestSoftDeletedTopicHasItsWholeTime(t *testing.T) {
 		time.Sleep(50 * time.Minute)
 		must.Succeed(t, p.Keep(t.Context(), made.ID, 30*time.Minute))
 		time.Sleep(25 * time.Minute)
-		if row, found := p.assignments.Current().Topic(made.ID); !found || row.State != assignment.Kept {
+		if row, found := p.assignments.Current().Topic(made.ID); !found || row.State != assignment.SoftDeleted {
 			t.Fatalf("after 25 of 30 minutes: %+v", row)
 		}
 		time.Sleep(10 * time.Minute)
-		if row, found := p.assignments.Current().Topic(made.ID); found && row.State == assignment.Kept {
+		if row, found := p.assignments.Current().Topic(made.ID); found && row.State == assignment.SoftDeleted {
 			t.Errorf("after 35 of 30 minutes: %+v", row)
 		}
 	})
@@ -49,12 +50,12 @@ func TestSoftDeletedTopicGoesWhenItsTimeHasPassed(t *testing.T) {
 		second := start(t, files)
 		defer second.run(t)()
 		time.Sleep(3 * time.Hour)
-		if row, found := second.assignments.Current().Topic(made.ID); !found || row.State != assignment.Kept {
+		if row, found := second.assignments.Current().Topic(made.ID); !found || row.State != assignment.SoftDeleted {
 			t.Fatalf("after 23 of 24 hours: %+v", row)
 		}
 		time.Sleep(90 * time.Minute)
 		synctest.Wait()
-		if row, found := second.assignments.Current().Topic(made.ID); found && row.State == assignment.Kept {
+		if row, found := second.assignments.Current().Topic(made.ID); found && row.State == assignment.SoftDeleted {
 			t.Errorf("after more than 24 hours: %+v", row)
 		}
 	})
@@ -90,7 +91,7 @@ func TestSoftDeletedTopicGoesWhenTheVolumeIsFull(t *testing.T) {
 		_, err = p.assignments.Change(t.Context(), func(draft *assignment.Draft) error {
 			row, _ := draft.Topic(tiered.ID)
 			row = row.Clone()
-			row.State, row.KeepFor, row.Config = assignment.Kept, 22*time.Hour, map[string]string{"remote.storage.enable": "true"}
+			row.State, row.KeepFor, row.Config = assignment.SoftDeleted, 22*time.Hour, map[string]string{"remote.storage.enable": "true"}
 			draft.Put(row)
 			return nil
 		})
@@ -100,7 +101,7 @@ func TestSoftDeletedTopicGoesWhenTheVolumeIsFull(t *testing.T) {
 		stop()
 		isSoftDeleted := func(topic *catalog.Topic) bool {
 			row, found := p.assignments.Current().Topic(topic.ID)
-			return found && row.State == assignment.Kept
+			return found && row.State == assignment.SoftDeleted
 		}
 		if !isSoftDeleted(older) || !isSoftDeleted(later) {
 			t.Fatal("a topic is gone while there is room")

@@ -212,7 +212,7 @@ func TestResyncReplacesATopicOnce(t *testing.T) {
 		must.Succeed(t, p.follow(t, source))
 	}
 	a := p.assignments.Current()
-	if softDeleted, _ := a.Topic(old.ID); len(a.Topics()) != 2 || softDeleted.State != assignment.Kept || softDeleted.KeepFor != 7*24*time.Hour || softDeleted.Declared != nil {
+	if softDeleted, _ := a.Topic(old.ID); len(a.Topics()) != 2 || softDeleted.State != assignment.SoftDeleted || softDeleted.KeepFor != 7*24*time.Hour || softDeleted.Declared != nil {
 		t.Errorf("of %d topics, the replaced one is %+v", len(a.Topics()), softDeleted)
 	}
 	want := map[string]string{"flush.ms": "5", "retention.ms": "1000"}

@@ -23,7 +23,7 @@ func (s *Store) Placements() (all []adminapi.Placement, known bool) {
 		if t.State == assignment.Deleting {
 			continue
 		}
-		p := adminapi.Placement{Topic: t.Name, Deleted: t.State == assignment.Kept}
+		p := adminapi.Placement{Topic: t.Name, Deleted: t.State == assignment.SoftDeleted}
 		for i := range t.Partitions {
 			p.Volumes = append(p.Volumes, t.Partitions[i].Location().Volume)
 		}

@@ -407,7 +407,7 @@ func TestSoftDeletedTopicGoesWhenItsVolumeIsFull(t *testing.T) {
 			row, _ := p.assignments.Current().Topic(topic.ID)
 			states = append(states, row.State)
 		}
-		if !slices.Equal(states, []assignment.TopicState{assignment.Kept, assignment.Deleting}) {
+		if !slices.Equal(states, []assignment.TopicState{assignment.SoftDeleted, assignment.Deleting}) {
 			t.Errorf("states %v", states)
 		}
 	})

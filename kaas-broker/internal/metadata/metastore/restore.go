@@ -94,7 +94,7 @@ func (s *Store) restore(ctx context.Context, row *assignment.Topic, undeclared b
 }
 
 func (s *Store) planRestore(ctx context.Context, row *assignment.Topic) (r returning, err error) {
-	if row.State != assignment.Kept {
+	if row.State != assignment.SoftDeleted {
 		return r, ErrUnknownTopic
 	}
 	a, request := s.awaitNamesake(ctx, row.Name), requestOf(ctx)
@@ -119,7 +119,7 @@ func (s *Store) planRestore(ctx context.Context, row *assignment.Topic) (r retur
 func (s *Store) postponeExpiry(ctx context.Context, id uuid.UUID) error {
 	_, err := s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error {
 		row, found := draft.Topic(id)
-		if !found || row.State != assignment.Kept {
+		if !found || row.State != assignment.SoftDeleted {
 			return ErrUnknownTopic
 		}
 		if row.KeepFor < restoreGracePeriod {
@@ -172,7 +172,7 @@ func (s *Store) restored(draft *assignment.Draft, id uuid.UUID, request string) 
 
 // checkRestore says why a topic cannot return to service.
 func (s *Store) checkRestore(draft *assignment.Draft, row *assignment.Topic) error {
-	if row.State != assignment.Kept {
+	if row.State != assignment.SoftDeleted {
 		return ErrUnknownTopic
 	}
 	checks := s.checksOf(draft)
@@ -207,7 +207,7 @@ func (s *Store) SoftDeleted() (topics []adminapi.DeletedTopic, known bool) {
 	topics = []adminapi.DeletedTopic{}
 	now := time.Now()
 	for _, t := range s.options.Assignments.Current().Topics() {
-		if t.State == assignment.Kept {
+		if t.State == assignment.SoftDeleted {
 			c := s.countdownOf(t, now)
 			left := c.timeLeft(now).Round(time.Second)
 			topics = append(topics, adminapi.DeletedTopic{

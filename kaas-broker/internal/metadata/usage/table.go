@@ -156,11 +156,11 @@ func (t *Table) sumLocked() (all []office.PrefixUsage) {
 	}
 	for _, topic := range t.options.Assignment().Topics() {
 		limit := t.options.Limits.limitOf(topic.Name)
-		if limit.Prefix == "" || limit.MaxBytes <= 0 || topic.State != assignment.Live && topic.State != assignment.Kept {
+		if limit.Prefix == "" || limit.MaxBytes <= 0 || topic.State != assignment.Live && topic.State != assignment.SoftDeleted {
 			continue
 		}
 		size, complete := t.sizeLocked(topic)
-		if topic.State == assignment.Kept {
+		if topic.State == assignment.SoftDeleted {
 			free := min(size.Padding, limit.MaxBytes-waived[limit.Prefix])
 			waived[limit.Prefix] += free
 			size = Size{size.Bytes - free, size.Padding - free}
@@ -216,11 +216,11 @@ func (t *Table) due(topic *assignment.Topic) (partitions []int32) {
 func (e entry) isDue(state assignment.TopicState, hasLeader bool) bool {
 	stale := time.Since(e.updated) >= staleAfter
 	switch {
-	case state != assignment.Live && state != assignment.Kept:
+	case state != assignment.Live && state != assignment.SoftDeleted:
 		return false
 	case e.failed:
 		return stale
-	case state == assignment.Kept:
+	case state == assignment.SoftDeleted:
 		return e.source != measured
 	case hasLeader:
 		return stale

@@ -28,9 +28,9 @@ func (r *repair) assignNames(topics []*topic) {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.highestEpoch(), a.highestEpoch()))
 	}) {
 		switch row, name := t.row, catalog.Fold(t.row.Name); {
-		case row.State == assignment.Kept:
+		case row.State == assignment.SoftDeleted:
 		case taken[name]:
-			row.State, row.KeepFor, row.Declared, row.Guard = assignment.Kept, keepUnlisted, nil, assignment.Guard{}
+			row.State, row.KeepFor, row.Declared, row.Guard = assignment.SoftDeleted, keepUnlisted, nil, assignment.Guard{}
 			r.reportf("topic %s: there are several of this name; the one with id %s is soft-deleted, and kept", row.Name, row.ID)
 		case row.State == unlisted:
 			row.State, taken[name] = assignment.Live, true

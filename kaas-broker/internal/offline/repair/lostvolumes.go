@@ -54,8 +54,8 @@ func forgetVolume(cluster *clusterdir.Dir, name string) error {
 }
 
 // requireAllVolumes keeps a rebuild from dropping the topics of a volume that is not mounted.
-func requireAllVolumes(s *stores.Stores, unstamped, lost []string) error {
-	for _, name := range unstamped {
+func requireAllVolumes(s *stores.Stores, unidentified, lost []string) error {
+	for _, name := range unidentified {
 		if !slices.Contains(lost, name) {
 			return fmt.Errorf("volume %s has no identity file: mount it; if it is new, leave it out of --log-dirs for this command; "+
 				"if it is lost, add --lost-volume %[1]s", name)

@@ -136,7 +136,7 @@ func (r *repair) openAssignment(ctx context.Context, s *stores.Stores, o assignm
 		for _, t := range topics {
 			draft.Put(t.row)
 			before, listed := r.before.assignment.Topic(t.row.ID)
-			if r.restore != nil && listed && before.State == assignment.Kept && len(t.dirs) == 0 {
+			if r.restore != nil && listed && before.State == assignment.SoftDeleted && len(t.dirs) == 0 {
 				draft.Remove(t.row.ID) // it has expired since the snapshot, and would come back empty
 			}
 		}

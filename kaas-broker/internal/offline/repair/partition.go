@@ -109,7 +109,7 @@ func (r *repair) locate(ctx context.Context, t *topic, index int32, label string
 	if err := topicdir.CreateAll(ctx, volume, []topicdir.Growth{growth}, r.Floor)[0]; err != nil {
 		return location, err
 	}
-	if t.row.State == assignment.Kept { // a live topic may have its name
+	if t.row.State == assignment.SoftDeleted { // a live topic may have its name
 		label += " of the soft-deleted topic with id " + t.row.ID.String()
 	}
 	switch recovers := r.Remote.Mode == Recover; {

@@ -57,7 +57,7 @@ func TestRecoveryOfASoftDeletedTopic(t *testing.T) {
 			}
 			assignments := assignmentStoreWith(t, topic, "")
 			_, err = assignments.Change(t.Context(), func(d *assignment.Draft) error {
-				d.Put(&assignment.Topic{Name: topic.Name, ID: topic.ID, State: assignment.Kept, KeepFor: time.Hour, Partitions: make([]assignment.Partition, 1)})
+				d.Put(&assignment.Topic{Name: topic.Name, ID: topic.ID, State: assignment.SoftDeleted, KeepFor: time.Hour, Partitions: make([]assignment.Partition, 1)})
 				if c.nameTaken {
 					d.Put(&assignment.Topic{Name: topic.Name, ID: uuid.UUID{2}, State: assignment.Live, Partitions: make([]assignment.Partition, 1)})
 				}

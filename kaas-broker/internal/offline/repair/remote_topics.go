@@ -222,7 +222,7 @@ func (r *repair) addPartitions(t *topic, count int) error {
 // would expire with it. If the topic stays deleted, it reports when that happens.
 func (r *repair) reviseSoftDeletion(t *topic, topics []*topic) {
 	row, rebuilt := t.row, false
-	if row.State != assignment.Kept || len(t.stored) == 0 {
+	if row.State != assignment.SoftDeleted || len(t.stored) == 0 {
 		return
 	}
 	for index := range t.stored {

@@ -33,11 +33,11 @@ func (r *repair) fill(ctx context.Context, s *stores.Stores) (err error) {
 	if err := s.Claim.Take(ctx); err != nil {
 		return s.ClusterDirError(err)
 	}
-	var unstamped []string
-	r.Volumes, unstamped, err = s.Volumes.OpenAll(ctx)
+	var unidentified []string
+	r.Volumes, unidentified, err = s.Volumes.OpenAll(ctx)
 	if err != nil {
 		return err
-	} else if len(unstamped) > 0 {
+	} else if len(unidentified) > 0 {
 		return s.ClusterDirError(stores.ErrFenced)
 	}
 	if err := r.restore.Fill(ctx, s, r.Volumes); err != nil {
@@ -69,7 +69,7 @@ func (r *repair) adviseRestored() {
 func (r *repair) prepareRestored(draft *assignment.Draft) {
 	for _, row := range r.before.assignment.Topics() {
 		switch row.State {
-		case assignment.Kept:
+		case assignment.SoftDeleted:
 			draft.Remove(row.ID)
 			r.reportLossf("topic %s: was soft-deleted, and is not in the snapshot", row.Name)
 		case assignment.Live:

@@ -94,7 +94,7 @@ func (r *repair) pauseCleanup(t *topic) {
 		}
 	}
 	t.pause()
-	if t.row.State == assignment.Kept {
+	if t.row.State == assignment.SoftDeleted {
 		r.advisef("topic %s: with id %s is soft-deleted, and does not expire; to use or delete it, first run kaas topics restore --id %[2]s -- %[1]s "+
 			"while no other topic has its name", t.row.Name, t.row.ID)
 		return

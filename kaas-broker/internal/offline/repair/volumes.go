@@ -140,9 +140,9 @@ func (r *repair) claim(ctx context.Context, s *stores.Stores, choices Choices) e
 	if err := r.forgetVolumes(s, choices.LostVolumes); err != nil {
 		return err
 	}
-	_, unstamped, err := s.Volumes.OpenAll(ctx)
+	_, unidentified, err := s.Volumes.OpenAll(ctx)
 	if err == nil && choices.RebuildAssignment {
-		err = requireAllVolumes(s, unstamped, choices.LostVolumes)
+		err = requireAllVolumes(s, unidentified, choices.LostVolumes)
 	}
 	if err != nil {
 		return err
@@ -164,11 +164,11 @@ func (r *repair) claim(ctx context.Context, s *stores.Stores, choices Choices) e
 	if err != nil {
 		return err
 	}
-	for _, name := range unstamped {
+	for _, name := range unidentified {
 		r.reportf("volume %s: has no identity file, and is set up as a new volume", name)
 	}
-	r.Volumes, unstamped, err = s.Volumes.OpenAll(ctx)
-	if len(unstamped) > 0 {
+	r.Volumes, unidentified, err = s.Volumes.OpenAll(ctx)
+	if len(unidentified) > 0 {
 		return s.ClusterDirError(stores.ErrFenced)
 	}
 	return err

@@ -4,7 +4,7 @@
 //	lock and check it, and verify the snapshot        is unchanged
 //	write cluster.json, with the state "snapshot"     is refused by brokers of every release
 //	mark each directory, write the cluster's files
-//	claim the cluster directory, stamp the volumes
+//	claim the cluster directory, write the volumes' identity files
 //	link or copy the partitions
 //	repair, as kaas repair-volumes does
 //	remove the state from cluster.json                is a stopped cluster

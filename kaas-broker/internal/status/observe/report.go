@@ -31,7 +31,7 @@ func (b *Broker) Report() health.Report {
 		StorageStalled:       partitions.Stalled,
 		PartitionsDamaged:    []health.DamagedPartition{},
 		VolumesFull:          []health.FullVolume{},
-		VolumesAway:          b.offlineVolumes(),
+		OfflineVolumes:       b.offlineVolumes(),
 		FileSystems:          b.Stores.FileSystems(),
 		VolumesUnsafe:        b.volumesUnsafe(),
 		Problems:             []string{},
@@ -105,11 +105,11 @@ func (b *Broker) volumesUnsafe() []health.UnsafeVolume {
 	return all
 }
 
-func (b *Broker) offlineVolumes() []health.AwayVolume {
-	offline := []health.AwayVolume{}
+func (b *Broker) offlineVolumes() []health.OfflineVolume {
+	offline := []health.OfflineVolume{}
 	for _, m := range b.Stores.Volumes.Members() {
 		if _, err := b.Stores.Volumes.Volume(m.Name); err != nil && !b.Stores.Volumes.Opening(err) {
-			offline = append(offline, health.AwayVolume{Volume: m.Name, Path: m.Path, Reason: err.Error()})
+			offline = append(offline, health.OfflineVolume{Volume: m.Name, Path: m.Path, Reason: err.Error()})
 		}
 	}
 	return offline

@@ -137,7 +137,7 @@ func (b Broker) volumes(report *health.Report) []Volume {
 		}
 		all = append(all, volume)
 	}
-	for _, v := range report.VolumesAway {
+	for _, v := range report.OfflineVolumes {
 		all = append(all, Volume{Name: v.Volume, Path: v.Path, Offline: true})
 	}
 	return all

@@ -28,9 +28,9 @@ func Append(t *testing.T, dataDir, topic string, batches ...batch.Batch) {
 	}
 	identity, err := os.ReadFile(filepath.Join(dataDir, ".kaas-volume.json"))
 	must.Succeed(t, err)
-	var stamp struct{ ClusterID, VolumeID string }
-	must.Succeed(t, json.Unmarshal(identity, &stamp))
-	volume, err := storage.OpenVolume(disk, storage.VolumeOptions{ClusterID: stamp.ClusterID, ID: stamp.VolumeID, Known: true})
+	var ids struct{ ClusterID, VolumeID string }
+	must.Succeed(t, json.Unmarshal(identity, &ids))
+	volume, err := storage.OpenVolume(disk, storage.VolumeOptions{ClusterID: ids.ClusterID, ID: ids.VolumeID, Known: true})
 	must.Succeed(t, err)
 	engine, err := storage.NewEngine(storage.Options{RetentionInterval: -1})
 	must.Succeed(t, err)

@@ -55,7 +55,7 @@ func TestJournalMovesWithItsRoot(t *testing.T) {
 	})
 }
 
-func TestNoJournalWhereTheStampForbidsIt(t *testing.T) {
+func TestNoJournalWhereTheIdentityFileForbidsIt(t *testing.T) {
 	play(t, t.Name(), defaultSetup(), func(w *world) {
 		a := w.broker("a")
 		w.do(a, required(step{"forbid journals", func(b *broker) error { return b.volumes[firstVolume].AllowJournals(false) }}), required(take(0)), acked(0))
