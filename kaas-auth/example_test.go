@@ -14,7 +14,7 @@ func ExampleNewRules() {
 		},
 		{
 			Resource: auth.Topic, Name: "orders.secret", Pattern: auth.Literal,
-			Principal: auth.Everybody, Host: auth.Wildcard, Operation: auth.All, Permission: auth.Deny,
+			Principal: auth.WildcardPrincipal, Host: auth.Wildcard, Operation: auth.All, Permission: auth.Deny,
 		},
 	}, auth.RulesOptions{SuperUsers: []string{"User:root"}})
 	for _, name := range []string{"orders.eu", "orders.secret", "payments"} {

@@ -10,7 +10,7 @@ type Filter struct {
 	// Pattern is Literal or Prefixed for rules of that type with this very name, AnyPattern for both,
 	// or Match for every rule that holds for a resource of this name.
 	Pattern    PatternType
-	Principal  *string    // nil: any; Everybody finds only its own rules
+	Principal  *string    // nil: any; WildcardPrincipal finds only its own rules
 	Host       *string    // nil: any; Wildcard finds only its own rules
 	Operation  Operation  // or AnyOperation; All finds only its own rules
 	Permission Permission // or AnyPermission

@@ -25,7 +25,7 @@ func TestFilter(t *testing.T) {
 		change(&f)
 		return f
 	}
-	ada, anyPrincipal, anywhere, empty := "User:ada", auth.Everybody, auth.Wildcard, ""
+	ada, anyPrincipal, anywhere, empty := "User:ada", auth.WildcardPrincipal, auth.Wildcard, ""
 	cases := []struct {
 		name   string
 		filter auth.Filter

@@ -34,7 +34,7 @@ type Rule struct {
 	Resource   ResourceType `json:"resource"`
 	Name       string       `json:"name"`
 	Pattern    PatternType  `json:"pattern"`
-	Principal  string       `json:"principal"` // "User:ada", "Group:ops", or Everybody
+	Principal  string       `json:"principal"` // "User:ada", "Group:ops", or WildcardPrincipal
 	Host       string       `json:"host"`      // an address, a network such as 10.0.0.0/8, or Wildcard
 	Operation  Operation    `json:"operation"`
 	Permission Permission   `json:"permission"`

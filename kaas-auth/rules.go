@@ -48,7 +48,7 @@ func NewRules(rules []Rule, o RulesOptions) *Rules {
 	for _, rule := range ordered {
 		r.add(rule)
 	}
-	r.anyPrincipal = r.grantees[Everybody]
+	r.anyPrincipal = r.grantees[WildcardPrincipal]
 	return r
 }
 

@@ -168,7 +168,7 @@ func (m model) Authorize(s *auth.Subject, op auth.Operation, on auth.Resource) b
 			continue
 		}
 		ruled = true
-		if !slices.Contains(append(who, auth.Everybody), r.Principal) || !within(r.Host, s.Addr) {
+		if !slices.Contains(append(who, auth.WildcardPrincipal), r.Principal) || !within(r.Host, s.Addr) {
 			continue
 		}
 		same := r.Operation == op || r.Operation == auth.All
@@ -212,7 +212,7 @@ func TestRulesDecideAsTheModel(t *testing.T) {
 		for range random.IntN(40) {
 			r := auth.Rule{
 				Resource: auth.Topic + auth.ResourceType(random.IntN(2)), Name: name(), Pattern: auth.Literal + auth.PatternType(random.IntN(2)),
-				Principal: one("User:ada", "User:bob", auth.Everybody, "Group:x", "Group:y"),
+				Principal: one("User:ada", "User:bob", auth.WildcardPrincipal, "Group:x", "Group:y"),
 				Host:      one("*", "*", "10.0.0.1", "10.0.0.0/24", "10.0.0.0/8", "fd00::/8", "nowhere"),
 				Operation: operations[random.IntN(len(operations))], Permission: auth.Deny,
 			}
@@ -252,7 +252,7 @@ func BenchmarkAuthorize(b *testing.B) {
 	}
 	each10 := auth.NewRules(all, auth.RulesOptions{})
 	for i := range all {
-		all[i].Principal = auth.Everybody
+		all[i].Principal = auth.WildcardPrincipal
 	}
 	together := auth.NewRules(all, auth.RulesOptions{})
 	subjects, topics := make([]auth.Subject, clients), make([]string, clients)

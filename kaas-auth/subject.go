@@ -5,8 +5,8 @@ import "net/netip"
 // Anonymous is the principal of unauthenticated clients.
 const Anonymous = "User:ANONYMOUS"
 
-// Everybody is the principal of rules that hold for every user, [Anonymous] included.
-const Everybody = "User:*"
+// WildcardPrincipal is the principal of rules that hold for every user, [Anonymous] included.
+const WildcardPrincipal = "User:*"
 
 // Subject is who asks for something. It never changes.
 type Subject struct {

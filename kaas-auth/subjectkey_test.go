@@ -12,7 +12,7 @@ func TestSubjectKeyHasOnlyWhatTheRulesName(t *testing.T) {
 		return auth.Rule{Resource: kind, Name: "x", Pattern: auth.Literal, Principal: principal, Host: host, Operation: auth.Read, Permission: auth.Deny}
 	}
 	rules := auth.NewRules([]auth.Rule{
-		deny(auth.Topic, "User:app", "10.1.0.0/16"), deny(auth.Topic, auth.Everybody, "fd00::/64"),
+		deny(auth.Topic, "User:app", "10.1.0.0/16"), deny(auth.Topic, auth.WildcardPrincipal, "fd00::/64"),
 		deny(auth.Topic, "Group:ops", "10.2.0.1"), deny(auth.Group, "Group:dev", "*"),
 	}, auth.RulesOptions{SuperUsers: []string{"Group:root"}})
 	for name, c := range map[string]struct {

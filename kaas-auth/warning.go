@@ -43,10 +43,10 @@ func principalWarning(principal string) string {
 	meant := "User:" + principal
 	for _, known := range []string{"User", "Group"} {
 		switch {
-		case principal == "", principal == Everybody, kind == known && !strings.HasSuffix(name, Wildcard):
+		case principal == "", principal == WildcardPrincipal, kind == known && !strings.HasSuffix(name, Wildcard):
 			return ""
 		case kind == known:
-			return fmt.Sprintf("the principal %q matches only a name that ends in a star: only %s is a wildcard", principal, Everybody)
+			return fmt.Sprintf("the principal %q matches only a name that ends in a star: only %s is a wildcard", principal, WildcardPrincipal)
 		case strings.EqualFold(kind, known):
 			meant = known + ":" + name
 		}

@@ -101,7 +101,7 @@ type Broker struct {
 
 	// Instruments.
 	levels         *loglevel.Levels
-	decodeCounters *batch.Tripwires
+	decodeCounters *batch.DecodeCounters
 	traffic        *traffic.Topics
 	counters       *observe.Counters
 	observed       *observe.Broker
@@ -128,7 +128,7 @@ func Open(ctx context.Context, o Options) (*Broker, error) {
 	o.Logger = levels.Follow(o.Logger)
 	b := &Broker{
 		options: o, config: o.Config, log: o.Logger, levels: levels, audit: auditLog, started: time.Now(),
-		decodeCounters: &batch.Tripwires{}, traffic: traffic.New(), fenced: make(chan error, 1), memory: newMemory(),
+		decodeCounters: &batch.DecodeCounters{}, traffic: traffic.New(), fenced: make(chan error, 1), memory: newMemory(),
 	}
 	for _, step := range []func(context.Context) error{
 		b.openCounters,
@@ -155,8 +155,8 @@ func Open(ctx context.Context, o Options) (*Broker, error) {
 // ClusterID is the id of the cluster, made once and kept in the cluster directory.
 func (b *Broker) ClusterID() string { return b.stores.Cluster.ClusterID() }
 
-// Tripwires counts where records were decoded or batches encoded anew.
-func (b *Broker) Tripwires() *batch.Tripwires { return b.decodeCounters }
+// DecodeCounters counts where records were decoded or batches encoded anew.
+func (b *Broker) DecodeCounters() *batch.DecodeCounters { return b.decodeCounters }
 
 // Close releases what Open opened, writing nothing. After Run it is not needed, and does nothing.
 func (b *Broker) Close() error {

@@ -81,13 +81,13 @@ func (b *Broker) coordinatorOptions() coordinator.Options {
 			CommitTimeout: c.OffsetCommitTimeout,
 			MaxMetadata:   cmp.Or(max(c.MaxOffsetMetadata, 0), -1), // the coordinator's 0 is its default
 		},
-		Transactions: transactionOptions(b.config.Transactions),
-		Features:     allFeatures,
-		ProducerIDs:  b.producerIDs,
-		Memory:       b.memory.coordinatorLimits,
-		SlotChanged:  b.changes.Notify,
-		Logger:       b.log,
-		Tripwires:    b.decodeCounters,
+		Transactions:   transactionOptions(b.config.Transactions),
+		Features:       allFeatures,
+		ProducerIDs:    b.producerIDs,
+		Memory:         b.memory.coordinatorLimits,
+		SlotChanged:    b.changes.Notify,
+		Logger:         b.log,
+		DecodeCounters: b.decodeCounters,
 		// A machine with a wrong clock would expire offsets that are seconds old, in groups that it
 		// has just taken over, or make its own offsets look old to other brokers.
 		Clock: clock.New(func() time.Time { return volume.Earlier(b.options.now()) }),

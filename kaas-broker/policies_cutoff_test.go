@@ -29,7 +29,7 @@ func (f *fixture) deny(topic string, among ...*node) error {
 		if n.parts.Cluster.IsController() {
 			_, err := n.parts.Cluster.Policies().Change(f.t.Context(), func(next *policy.Policy) error {
 				next.Rules = append(next.Rules, auth.Rule{
-					Resource: auth.Topic, Name: topic, Pattern: auth.Literal, Principal: auth.Everybody, Host: auth.Wildcard,
+					Resource: auth.Topic, Name: topic, Pattern: auth.Literal, Principal: auth.WildcardPrincipal, Host: auth.Wildcard,
 					Operation: auth.Read, Permission: auth.Deny,
 				})
 				return nil

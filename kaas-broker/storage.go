@@ -52,7 +52,7 @@ func (b *Broker) openEngine() error {
 		Clock:             clock.New(b.options.now),
 		Logger:            b.log,
 		MeterProvider:     b.options.MeterProvider,
-		Tripwires:         b.decodeCounters,
+		DecodeCounters:    b.decodeCounters,
 		IODeadline:        deadline,
 		RetentionInterval: retention,
 		MaxProducers:      b.memory.Producers(),

@@ -40,14 +40,14 @@ type topicBlocks struct {
 	released chan struct{}
 }
 
-// HoldMembers prepares the groups of EvictMembers for a topic that is about to get a name. It evicts
+// BlockJoins prepares the groups of EvictMembers for a topic that is about to get a name. It evicts
 // their members, and answers joins, and a Fetch of that name, with ErrLoading. An evicted member
 // reads until its next heartbeat, so ready is false until all try to join, for 17 s at most.
 //
 // Repeat the call at least every 10 s, until the topic has the name. Then call EvictMembers.
 //
 // Errors: ErrLoading, ErrNotCoordinator, and ctx's.
-func (c *Coordinator) HoldMembers(ctx context.Context, number int, topic string, topicID uuid.UUID) (ready bool, err error) {
+func (c *Coordinator) BlockJoins(ctx context.Context, number int, topic string, topicID uuid.UUID) (ready bool, err error) {
 	ready = true
 	err = c.eachGroupOf(ctx, number, topic, topicID, func(led *leadership, e *entry) {
 		ready = led.block(e, topic) && ready

@@ -39,7 +39,7 @@ func TestHeldFetchWakesWhenTheBlockEnds(t *testing.T) {
 				committed := commitOf("t", 0, 7)
 				committed.TopicID = topicID
 				must.Succeed(t, p.commit(id, committed))
-				_, err := p.HoldMembers(t.Context(), number, "t", topicID)
+				_, err := p.BlockJoins(t.Context(), number, "t", topicID)
 				must.Succeed(t, err)
 				time.Sleep(c.age)
 				began, took := time.Now(), make(chan time.Duration)

@@ -15,7 +15,7 @@ import (
 // EvictMembers removes the members that may be assigned a topic's name, from those groups of a slot
 // that have an offset for the topic's id. A consumer keeps its position when the name passes to
 // another topic, and would skip records or commit over that offset. An evicted one joins again, and
-// fetches the offset. For a group that HoldMembers still blocks, it only ends that block.
+// fetches the offset. For a group that BlockJoins still blocks, it only ends that block.
 //
 // Errors: ErrLoading, ErrNotCoordinator, and ctx's.
 func (c *Coordinator) EvictMembers(ctx context.Context, number int, topic string, topicID uuid.UUID) error {

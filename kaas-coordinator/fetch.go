@@ -34,7 +34,7 @@ type FetchedOffset struct {
 
 // Fetch is an OffsetFetch request for one group, in the order of the request, or sorted when all
 // are asked for. A group that is not there has no offsets. Offsets that were committed to
-// another topic of the same name are none. See HoldMembers for a topic that is being restored.
+// another topic of the same name are none. See BlockJoins for a topic that is being restored.
 //
 // Errors: ErrLoading, also when it is unknown whether a topic is gone, ErrNotCoordinator,
 // group.ErrUnknownMember, group.ErrIllegalGeneration, consumer.ErrStaleEpoch, and ctx's.

@@ -28,7 +28,7 @@ func (c *Coordinator) load(ctx context.Context, p *storage.Partition) (*leadersh
 		streams: make(map[string]*streamsgroup.Stored),
 	}
 	opened, err := slot.Open(ctx, p, loaded.apply, slot.Options{
-		Logger: c.log, Tripwires: c.options.Tripwires, Owner: slotOwner{led},
+		Logger: c.log, DecodeCounters: c.options.DecodeCounters, Owner: slotOwner{led},
 		Replayed: func(progress slot.Progress) error { return led.countReplay(&loaded, progress) },
 	})
 	if err != nil {

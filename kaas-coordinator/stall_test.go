@@ -70,7 +70,7 @@ func (p *process) failTakeover(number int) {
 	dir, err := p.fs.OpenDir("__coordinator/" + slot.DirName(number))
 	must.Succeed(p.t, err)
 	_, err = p.engine.Take(p.t.Context(), dir, storage.TakeOptions{
-		Volume: p.volume, Config: slot.Config(), Entitled: func() error { return context.Canceled },
+		Volume: p.volume, Config: slot.Config(), StillAssigned: func() error { return context.Canceled },
 	})
 	wants(p.t, err, context.Canceled)
 }

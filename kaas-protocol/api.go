@@ -46,7 +46,7 @@ type StartFunc func(ctx context.Context, r *Request) FinishFunc
 // FinishFunc completes a request on the connection's writer goroutine, after every earlier response
 // has been sent. It is called exactly once, even if the connection has ended. Its context is then
 // already canceled (but see API.Grace), and the server releases the reply's sections and calls
-// Reply.Settle without sending anything. An error closes the connection, and is logged unless it is
+// Reply.AwaitRecycle without sending anything. An error closes the connection, and is logged unless it is
 // the context's.
 type FinishFunc func(ctx context.Context) (Reply, error)
 
@@ -55,7 +55,7 @@ type Request struct {
 	// Header is the request header: key, version, correlation id, client id.
 	Header codec.RequestHeader
 	// Message is the decoded body. Its byte slices alias the frame and may be kept for as long as
-	// needed, unless the handler itself returns the frame with Reply.Recycle or Reply.Settle.
+	// needed, unless the handler itself returns the frame with Reply.Recycle or Reply.AwaitRecycle.
 	Message kmsg.Request
 	// Conn is the connection that the request came on.
 	Conn *Conn

@@ -17,6 +17,6 @@
 // # Memory
 //
 // The server bounds the memory of requests and responses by itself, so a simple handler can ignore
-// [Request.Charge], [Request.Refund], [Request.Forget], [Reply].Recycle and [Reply].Settle. They
+// [Request.Charge], [Request.Refund], [Request.Forget], [Reply].Recycle and [Reply].AwaitRecycle. They
 // are for handlers that build large responses, wait for other clients, or keep bytes of a request.
 package protocol

@@ -245,7 +245,7 @@ func TestClientsThatHaveLeftCountUntilTheySettle(t *testing.T) {
 		return func(ctx context.Context) (protocol.Reply, error) {
 			<-ctx.Done()
 			close(left)
-			return protocol.Reply{Settle: func() bool {
+			return protocol.Reply{AwaitRecycle: func() bool {
 				<-written
 				settled.Add(1)
 				return true

@@ -29,13 +29,13 @@ type Reply struct {
 	// Recycle lets the server reuse the request's frame. Set it only if nothing refers to the
 	// request's bytes any more.
 	Recycle bool
-	// Settle replaces Recycle for a handler that has passed the request's bytes on, as to a pending
+	// AwaitRecycle replaces Recycle for a handler that has passed the request's bytes on, as to a pending
 	// write. It blocks until they are no longer in use, and reports whether the frame may be
 	// reused. The server calls it after sending the response or failing to, even if the handler
 	// returned an error. Until it returns, the request counts against the memory limits and the
 	// next one is not answered, so clients cannot queue unlimited data for a slow disk. It must not
 	// wait for the client.
-	Settle func() (recycle bool)
+	AwaitRecycle func() (recycle bool)
 }
 
 // Section is a run of record bytes that is sent as it is, from a file or from memory.

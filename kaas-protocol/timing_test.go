@@ -180,7 +180,7 @@ func charging(bytes int, now, most *atomic.Int32) protocol.API {
 		for range bytes / longest {
 			answer.Brokers = append(answer.Brokers, kmsg.MetadataResponseBroker{Host: strings.Repeat("c", longest)})
 		}
-		return protocol.Reply{Message: answer, Settle: func() bool { now.Add(-1); return false }}, nil
+		return protocol.Reply{Message: answer, AwaitRecycle: func() bool { now.Add(-1); return false }}, nil
 	})
 }
 

@@ -94,11 +94,11 @@ func (c *connection) failed(ctx context.Context, x *exchange, err error) {
 // runSettle waits until the request's bytes are no longer read. It reports whether its frame may be
 // used again.
 func (c *connection) runSettle(ctx context.Context, x *exchange, reply Reply) (recycle bool, err error) {
-	if reply.Settle == nil {
+	if reply.AwaitRecycle == nil {
 		return reply.Recycle, nil
 	}
 	defer c.recovered(ctx, x.row, &err)
-	return reply.Settle(), nil
+	return reply.AwaitRecycle(), nil
 }
 
 // runSend sends a reply and records it.

@@ -140,7 +140,7 @@ func (r *compactionRun) prepare() error {
 	scope := compaction.Scope{
 		FirstDirty: r.firstDirty, End: end, Now: now.UnixMilli(), DeleteRetention: r.config.DeleteRetention,
 		ClockSkew: p.volume.Later(p.engine.options.Clock.Now()).Sub(now),
-		MapBytes:  int(p.engine.compaction.memory.Load()), Limit: batch.DefaultLimit, Tripwires: p.engine.options.Tripwires,
+		MapBytes:  int(p.engine.compaction.memory.Load()), Limit: batch.DefaultLimit, DecodeCounters: p.engine.options.DecodeCounters,
 		Producers: p.compactionProducers(), Levels: p.Config().CompressionLevels,
 	}
 	for _, a := range overlapping {

@@ -111,7 +111,7 @@ func (p *Partition) sameRecords(original, retry batch.Batch) bool {
 // digestRecords returns nil if the batch cannot be decoded.
 func (p *Partition) digestRecords(b batch.Batch) []byte {
 	digest := recordDigest{Hash: sha256.New()}
-	for record, err := range b.Records(p.engine.options.Tripwires, batch.SiteValidation, batch.DefaultLimit) {
+	for record, err := range b.Records(p.engine.options.DecodeCounters, batch.SiteValidation, batch.DefaultLimit) {
 		if err != nil {
 			return nil
 		}

@@ -24,9 +24,9 @@ import (
 type Options struct {
 	Logger        zerolog.Logger
 	MeterProvider metric.MeterProvider // nil: no metrics
-	// Tripwires counts the places that decode records. It may be nil.
-	Tripwires  *batch.Tripwires
-	IODeadline time.Duration // for one file operation; 0 means 30 s
+	// DecodeCounters counts the places that decode records. It may be nil.
+	DecodeCounters *batch.DecodeCounters
+	IODeadline     time.Duration // for one file operation; 0 means 30 s
 	// RetentionInterval is the time between retention passes. Zero means 5 min, negative means
 	// never.
 	RetentionInterval time.Duration

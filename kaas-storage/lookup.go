@@ -202,7 +202,7 @@ func (p *Partition) searchRecords(b batch.Batch, ms, limit int64) (TimestampOffs
 		return noRecord, nil
 	}
 	whole := TimestampOffset{Offset: max(b.BaseOffset(), start), Timestamp: b.MaxTimestamp(), LeaderEpoch: Epoch(b.LeaderEpoch())}
-	for record, err := range b.Records(p.engine.options.Tripwires, batch.SiteTimestampLookup, batch.DefaultLimit) {
+	for record, err := range b.Records(p.engine.options.DecodeCounters, batch.SiteTimestampLookup, batch.DefaultLimit) {
 		switch {
 		case err == nil:
 		case b.ValidCRC(): // undecodable, but stored as the producer sent it

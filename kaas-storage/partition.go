@@ -253,9 +253,9 @@ func (p *Partition) OffsetForLeaderEpoch(asked Epoch) (Epoch, int64) {
 	return epoch, end
 }
 
-// SettledOffsets is Offsets after any commit that is being published. Its high watermark is above
+// PublishedOffsets is Offsets after any commit that is being published. Its high watermark is above
 // all records that Read has returned, and all markers that LastStable relies on.
-func (p *Partition) SettledOffsets() Offsets {
+func (p *Partition) PublishedOffsets() Offsets {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.Offsets()

@@ -53,11 +53,11 @@ type TakeOptions struct {
 	Lazy bool
 	// Following says that the partition is a mirror. Only a repair that has lost the manifest uses it.
 	Following bool
-	// Entitled confirms that the partition is still assigned to this process. It is called after
+	// StillAssigned confirms that the partition is still assigned to this process. It is called after
 	// the new claim is made and before any other is removed, so an error leaves the current leader
 	// in place. A process that has been replaced must return an error, or it would fence its
 	// successor. It may be nil.
-	Entitled func() error
+	StillAssigned func() error
 	// ConfirmConfig returns the settings that are in force for all possible leaders. It is called
 	// before retention, a background compaction or the disabling of tiering deletes records. They wait
 	// for a later pass after an error, or if the result would delete other records than
@@ -90,7 +90,7 @@ func (o TakeOptions) withDefaults(e *Engine) TakeOptions {
 // takeover needs. journals may be nil.
 func (o *TakeOptions) recoveryOptions(journals *journalSet) recovery.Options {
 	r := recovery.Options{
-		Volume: o.Volume.core, Path: o.Path, MinEpoch: o.MinEpoch, StillAssigned: o.Entitled,
+		Volume: o.Volume.core, Path: o.Path, MinEpoch: o.MinEpoch, StillAssigned: o.StillAssigned,
 		Reached: o.Reached, ReachedIsExact: o.ReachedIsExact,
 		Repair: o.Repair, Plan: o.Plan.forRecovery(), Following: o.Following, Lazy: o.Lazy, DropsRemote: o.Config.Remote.dropsRecords(),
 		Config: recovery.SegmentConfig{SegmentAge: o.Config.SegmentAge, IndexInterval: o.Config.IndexInterval, Compact: o.Config.Compact},

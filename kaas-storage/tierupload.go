@@ -125,7 +125,7 @@ func (up *uploader) abandonRun() {
 
 // prepare builds the next upload. It returns nil if none is due, and after an error.
 func (up *uploader) prepare(ctx context.Context) (u *upload, err error) {
-	bounds := up.p.SettledOffsets()
+	bounds := up.p.PublishedOffsets()
 	if due, err := up.due(ctx, bounds); err != nil || !due {
 		return nil, err
 	}

@@ -75,12 +75,12 @@ func TestNothingIsDecodedOnTheWay(t *testing.T) {
 	client := newClient(t, broker, kgo.ProducerBatchCompression(kgo.Lz4Compression()))
 	produce(t, client, "orders", strings.Repeat("x", 1000))
 	consume(t, broker, "orders", 1)
-	if counts := broker.Tripwires(); len(counts) > 0 {
+	if counts := broker.DecodeCounters(); len(counts) > 0 {
 		t.Errorf("counted %v", counts)
 	}
 	broker.CreateTopic("zipped", 1, map[string]string{"compression.type": "gzip"})
 	produce(t, client, "zipped", "v")
-	if counts := broker.Tripwires(); len(counts) != 1 {
+	if counts := broker.DecodeCounters(); len(counts) != 1 {
 		t.Errorf("after a change of the codec: counted %v", counts)
 	}
 }

@@ -192,8 +192,8 @@ func (b *builder) network() Network {
 		MaxConnectionCreationRate: b.integer("max.connection.creation.rate"),
 		MaxIdle:                   b.milliseconds("connections.max.idle.ms"),
 		MaxRequestBytes:           b.integer("socket.request.max.bytes"),
-		MaxLoginBytes:             b.maxUnauthenticatedBytes(),
-		FailedLoginDelay:          b.milliseconds("connection.failed.authentication.delay.ms"),
+		MaxAuthenticationBytes:    b.maxUnauthenticatedBytes(),
+		FailedAuthenticationDelay: b.milliseconds("connection.failed.authentication.delay.ms"),
 		SendBufferBytes:           b.integer("socket.send.buffer.bytes"),
 		MaxQueuedBytes:            b.values.value("queued.max.request.bytes").Int64(),
 	}

@@ -119,10 +119,10 @@ type Network struct {
 	MaxIdle time.Duration
 	// MaxRequestBytes is the largest frame; larger ones close the connection.
 	MaxRequestBytes int
-	// MaxLoginBytes is the same for clients that have not authenticated yet.
-	MaxLoginBytes int
-	// FailedLoginDelay is how long a failed authentication waits for its answer.
-	FailedLoginDelay time.Duration
+	// MaxAuthenticationBytes is the same for clients that have not authenticated yet.
+	MaxAuthenticationBytes int
+	// FailedAuthenticationDelay is how long a failed authentication waits for its answer.
+	FailedAuthenticationDelay time.Duration
 	// SendBufferBytes is each connection's send buffer in the kernel; below 1 means the system's.
 	SendBufferBytes int
 	// MaxQueuedBytes bounds the Produce requests in memory over all connections; negative means the

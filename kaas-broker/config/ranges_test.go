@@ -80,7 +80,7 @@ func TestRangesIncludeKafkas(t *testing.T) {
 func TestBoundaryValuesTakeEffect(t *testing.T) {
 	c := load(t, nil, nil, "group.min.session.timeout.ms=0\ngroup.initial.rebalance.delay.ms=-1\nsasl.server.max.receive.size=-1\n"+
 		"log.retention.hours=0\nlog.retention.ms=-5\nsasl.oauthbearer.jwks.endpoint.refresh.ms=0")
-	if c.Groups.MinSessionTimeout != 0 || c.Groups.InitialRebalanceDelay != 0 || c.Network.MaxLoginBytes != c.Network.MaxRequestBytes {
+	if c.Groups.MinSessionTimeout != 0 || c.Groups.InitialRebalanceDelay != 0 || c.Network.MaxAuthenticationBytes != c.Network.MaxRequestBytes {
 		t.Errorf("%+v, %+v", c.Groups, c.Network)
 	}
 	topic, err := topicconfig.Resolve(c.Values, map[string]string{"internal.segment.bytes": "-1"})

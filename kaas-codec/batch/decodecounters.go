@@ -44,29 +44,29 @@ var siteOrder = [...]Site{
 	SiteCompaction, SiteControlRecord, SiteCoordinator, SiteDeadLetter, SiteTool,
 }
 
-// Tripwires counts decodes and re-encodes by [Site]. The zero value is ready; a nil *Tripwires
+// DecodeCounters counts decodes and re-encodes by [Site]. The zero value is ready; a nil *DecodeCounters
 // counts nothing. All methods are safe for concurrent use.
-type Tripwires struct {
+type DecodeCounters struct {
 	sites [len(siteOrder)]struct{ decoded, reencoded atomic.Uint64 }
 }
 
 // Decoded counts one batch whose records were decoded at the site. Unknown sites count as
 // [SiteTool].
-func (t *Tripwires) Decoded(site Site) {
+func (t *DecodeCounters) Decoded(site Site) {
 	if t != nil {
 		t.sites[siteIndex(site)].decoded.Add(1)
 	}
 }
 
 // Reencoded counts one batch whose records were encoded anew at the site.
-func (t *Tripwires) Reencoded(site Site) {
+func (t *DecodeCounters) Reencoded(site Site) {
 	if t != nil {
 		t.sites[siteIndex(site)].reencoded.Add(1)
 	}
 }
 
 // Snapshot returns the counters of every site, zeros included. It is empty for nil.
-func (t *Tripwires) Snapshot() map[Site]Counts {
+func (t *DecodeCounters) Snapshot() map[Site]Counts {
 	counts := make(map[Site]Counts, len(siteOrder))
 	if t == nil {
 		return counts

@@ -7,20 +7,20 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
-func TestTripwires(t *testing.T) {
-	var wires batch.Tripwires
+func TestDecodeCounters(t *testing.T) {
+	var counters batch.DecodeCounters
 	var group sync.WaitGroup
 	for range 4 {
 		group.Go(func() {
 			for range 100 {
-				wires.Decoded(batch.SiteCompaction)
-				wires.Reencoded(batch.SiteRecompress)
+				counters.Decoded(batch.SiteCompaction)
+				counters.Reencoded(batch.SiteRecompress)
 			}
 		})
 	}
 	group.Wait()
-	wires.Decoded("nobody knows this site")
-	counts := wires.Snapshot()
+	counters.Decoded("nobody knows this site")
+	counts := counters.Snapshot()
 	if counts[batch.SiteCompaction].Decoded != 400 || counts[batch.SiteRecompress].Reencoded != 400 {
 		t.Errorf("counted %+v", counts)
 	}
@@ -32,11 +32,11 @@ func TestTripwires(t *testing.T) {
 	}
 }
 
-func TestNilTripwires(t *testing.T) {
-	var wires *batch.Tripwires
-	wires.Decoded(batch.SiteTool)
-	wires.Reencoded(batch.SiteTool)
-	if got := wires.Snapshot(); got == nil || len(got) != 0 {
+func TestNilDecodeCounters(t *testing.T) {
+	var counters *batch.DecodeCounters
+	counters.Decoded(batch.SiteTool)
+	counters.Reencoded(batch.SiteTool)
+	if got := counters.Snapshot(); got == nil || len(got) != 0 {
 		t.Errorf("got %v", got)
 	}
 }

@@ -3,7 +3,7 @@
 // A [Batch] is one record batch of format v2 (magic 2) as it lies on the wire and on disk. The
 // package reads its 61 header bytes in place and leaves the records alone: nothing is decoded
 // unless a caller ranges over [Batch.Records], has [Validate] check them, or converts between
-// formats. Decodes are counted in a [Tripwires] under the [Site] that asked for them.
+// formats. Decodes are counted in [DecodeCounters] under the [Site] that asked for them.
 //
 // The package does no I/O, keeps no state between calls but pooled compressors, starts no
 // goroutine that outlives a call and never logs. Everything it reads is taken to be hostile:

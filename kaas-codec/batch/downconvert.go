@@ -12,7 +12,7 @@ import (
 //
 // Errors: [ErrUnsupportedCompression] for zstd, which the old formats do not know;
 // [ErrUnsupportedFormat] for another magic; those of [Next] and [Batch.Records].
-func DownConvert(batches []byte, magic int8, t *Tripwires) ([]byte, error) {
+func DownConvert(batches []byte, magic int8, t *DecodeCounters) ([]byte, error) {
 	return DownConvertFrom(batches, magic, math.MinInt64, t)
 }
 
@@ -21,12 +21,12 @@ func DownConvert(batches []byte, magic int8, t *Tripwires) ([]byte, error) {
 // versions of librdkafka rely on it). A wrapper stays whole, but is left out if all its records are
 // below, as when compaction has removed the last ones. It could not tell the client of that gap, so
 // the client would fetch it forever.
-func DownConvertFrom(batches []byte, magic int8, from int64, t *Tripwires) ([]byte, error) {
+func DownConvertFrom(batches []byte, magic int8, from int64, t *DecodeCounters) ([]byte, error) {
 	return Levels{}.DownConvertFrom(batches, magic, from, t)
 }
 
 // DownConvertFrom is the function [DownConvertFrom] with these compression levels.
-func (l Levels) DownConvertFrom(batches []byte, magic int8, from int64, t *Tripwires) ([]byte, error) {
+func (l Levels) DownConvertFrom(batches []byte, magic int8, from int64, t *DecodeCounters) ([]byte, error) {
 	if magic != 0 && magic != 1 {
 		return nil, fmt.Errorf("convert to magic %d: %w", magic, ErrUnsupportedFormat)
 	}
@@ -47,7 +47,7 @@ func (l Levels) DownConvertFrom(batches []byte, magic int8, from int64, t *Tripw
 	return out, nil
 }
 
-func (l Levels) appendDownConverted(dst []byte, batch Batch, magic int8, from int64, t *Tripwires) ([]byte, error) {
+func (l Levels) appendDownConverted(dst []byte, batch Batch, magic int8, from int64, t *DecodeCounters) ([]byte, error) {
 	codec := batch.Compression()
 	if codec > Lz4 {
 		return nil, fmt.Errorf("compression %v: %w", codec, ErrUnsupportedCompression)

@@ -52,8 +52,8 @@ func TestDownConvertMatchesKafka(t *testing.T) {
 			name := fmt.Sprintf(name, codec)
 			t.Run(name, func(t *testing.T) {
 				source := goldenFile(t, "down-source-"+name[3:])
-				var wires Tripwires
-				got, err := DownConvert(source, int8(name[1]-'0'), &wires)
+				var counters DecodeCounters
+				got, err := DownConvert(source, int8(name[1]-'0'), &counters)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -65,7 +65,7 @@ func TestDownConvertMatchesKafka(t *testing.T) {
 				if fmt.Sprintf("%+v", gotMessages) != fmt.Sprintf("%+v", wantMessages) {
 					t.Errorf("got  %+v\nwant %+v", gotMessages[:2], wantMessages[:2])
 				}
-				if counts := wires.Snapshot()[SiteDownConvert]; counts != (Counts{Decoded: 1, Reencoded: 1}) {
+				if counts := counters.Snapshot()[SiteDownConvert]; counts != (Counts{Decoded: 1, Reencoded: 1}) {
 					t.Errorf("counted %+v", counts)
 				}
 			})

@@ -221,10 +221,10 @@ func TestGoldenUpConversion(t *testing.T) {
 		for magic := range int8(2) {
 			name := fmt.Sprintf("v%d-%v", magic, codec)
 			t.Run(name, func(t *testing.T) {
-				var wires batch.Tripwires
+				var counters batch.DecodeCounters
 				rules := batch.DefaultRules()
 				rules.Version = 2
-				b, err := batch.Validate(golden(t, name), rules, &wires)
+				b, err := batch.Validate(golden(t, name), rules, &counters)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -233,7 +233,7 @@ func TestGoldenUpConversion(t *testing.T) {
 					t.Errorf("codec %v, base offset %d, append time %v", b.Compression(), b.BaseOffset(), b.AppendTime())
 				}
 				sameRecords(t, plainRecords(t, b), goldenRecords(magic, dropHeaders))
-				if got := wires.Snapshot()[batch.SiteUpConvert]; got != (batch.Counts{Decoded: 1, Reencoded: 1}) {
+				if got := counters.Snapshot()[batch.SiteUpConvert]; got != (batch.Counts{Decoded: 1, Reencoded: 1}) {
 					t.Errorf("counted %+v", got)
 				}
 			})

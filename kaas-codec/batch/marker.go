@@ -61,7 +61,7 @@ func (m Marker) value() []byte {
 // control records (leader changes, snapshots) that a log may hold, and for a control batch that
 // compaction has emptied. The error is [ErrMalformed] for a batch that is no control batch or whose
 // key or value is cut short.
-func (b Batch) Marker(t *Tripwires) (Marker, bool, error) {
+func (b Batch) Marker(t *DecodeCounters) (Marker, bool, error) {
 	if !b.Control() {
 		return Marker{}, false, fmt.Errorf("read marker of a batch without the control bit: %w", ErrMalformed)
 	}

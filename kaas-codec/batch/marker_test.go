@@ -30,12 +30,12 @@ func TestMarkerRoundTrip(t *testing.T) {
 			if record := collect(t, b)[0]; len(record.Key) != 4 || len(record.Value) != c.value {
 				t.Errorf("key %x, value %x", record.Key, record.Value)
 			}
-			var wires batch.Tripwires
-			got, ok, err := b.Marker(&wires)
+			var counters batch.DecodeCounters
+			got, ok, err := b.Marker(&counters)
 			if err != nil || !ok || got != c.marker {
 				t.Errorf("got %+v, %v, %v", got, ok, err)
 			}
-			if wires.Snapshot()[batch.SiteControlRecord].Decoded != 1 {
+			if counters.Snapshot()[batch.SiteControlRecord].Decoded != 1 {
 				t.Error("decode not counted")
 			}
 		})

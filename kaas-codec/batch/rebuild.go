@@ -52,7 +52,7 @@ type Remainder struct {
 // Everything else is as in b, the codec too: offsets, sequences, producer, leader epoch, timestamp
 // type. b does not change and must not share memory with dst. It fails above 2 GiB ([ErrTooLarge])
 // and for an unknown codec ([ErrUnsupportedCompression]).
-func (b Batch) WithRemainder(dst []byte, r Remainder, t *Tripwires, site Site) (Batch, error) {
+func (b Batch) WithRemainder(dst []byte, r Remainder, t *DecodeCounters, site Site) (Batch, error) {
 	t.Reencoded(site)
 	out, err := appendWithRecords(dst, b, r.Records, b.Compression(), r.Levels)
 	if err != nil {

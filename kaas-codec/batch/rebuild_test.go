@@ -48,8 +48,8 @@ func TestRemainder(t *testing.T) {
 			t.Run(fmt.Sprintf("%v horizon %v", codec, horizon), func(t *testing.T) {
 				b := full(t, codec)
 				before := bytes.Clone(b)
-				var wires batch.Tripwires
-				if err := reader.Reset(b, &wires, batch.SiteCompaction, 0); err != nil {
+				var counters batch.DecodeCounters
+				if err := reader.Reset(b, &counters, batch.SiteCompaction, 0); err != nil {
 					t.Fatal(err)
 				}
 				base := int64(1003)
@@ -65,7 +65,7 @@ func TestRemainder(t *testing.T) {
 				if reader.Err() != nil {
 					t.Fatal(reader.Err())
 				}
-				got, err := b.WithRemainder(dst, batch.Remainder{Records: records, Count: 2, BaseTimestamp: base, DeleteHorizon: horizon, MaxTimestamp: 1007}, &wires, batch.SiteCompaction)
+				got, err := b.WithRemainder(dst, batch.Remainder{Records: records, Count: 2, BaseTimestamp: base, DeleteHorizon: horizon, MaxTimestamp: 1007}, &counters, batch.SiteCompaction)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -82,7 +82,7 @@ func TestRemainder(t *testing.T) {
 					got.BaseTimestamp()+left[1].TimestampDelta != 1007 || len(left[1].Headers) != 1 {
 					t.Errorf("records %+v", left)
 				}
-				if counts := wires.Snapshot()[batch.SiteCompaction]; counts != (batch.Counts{Decoded: 1, Reencoded: 1}) {
+				if counts := counters.Snapshot()[batch.SiteCompaction]; counts != (batch.Counts{Decoded: 1, Reencoded: 1}) {
 					t.Errorf("tripwires %+v", counts)
 				}
 			})

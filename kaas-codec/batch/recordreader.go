@@ -11,7 +11,7 @@ type RecordReader struct {
 
 // Reset places the reader before the first record of a batch and counts one decode at the site.
 // Errors are those of [Batch.Records], as far as decompression finds them.
-func (r *RecordReader) Reset(b Batch, t *Tripwires, site Site, limit Limit) error {
+func (r *RecordReader) Reset(b Batch, t *DecodeCounters, site Site, limit Limit) error {
 	t.Decoded(site)
 	r.walker, r.count = recordWalker{}, 0
 	records, err := decompress(r.memory, b.records(), b.Compression(), limit)

@@ -26,7 +26,7 @@ func (l Limit) bytes() int {
 // An error is the last thing yielded: [ErrDecompressedSize] above the limit,
 // [ErrUnsupportedCompression] for a codec that Kafka does not have, else [ErrMalformed], which
 // covers fewer or more records than the header counts.
-func (b Batch) Records(t *Tripwires, site Site, limit Limit) iter.Seq2[Record, error] {
+func (b Batch) Records(t *DecodeCounters, site Site, limit Limit) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
 		t.Decoded(site)
 		walker, err := b.walk(limit)

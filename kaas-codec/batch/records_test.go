@@ -63,12 +63,12 @@ func TestValidateReturnsUsualBatchUnchanged(t *testing.T) {
 	for _, codec := range codecs {
 		t.Run(codec.String(), func(t *testing.T) {
 			sent := build(t, codec, 10)
-			var wires batch.Tripwires
-			got, err := batch.Validate(bytes.Clone(sent), batch.DefaultRules(), &wires)
+			var counters batch.DecodeCounters
+			got, err := batch.Validate(bytes.Clone(sent), batch.DefaultRules(), &counters)
 			if err != nil || !bytes.Equal(got, sent) {
 				t.Fatalf("got %x, %v", got, err)
 			}
-			for site, counts := range wires.Snapshot() {
+			for site, counts := range counters.Snapshot() {
 				var want batch.Counts
 				if site == batch.SiteValidation && codec != batch.None {
 					want.Decoded = 1

@@ -7,7 +7,7 @@ import (
 
 // upConvert turns a message set of format v0 or v1 into one v2 batch: either messages side by side,
 // or one compressed wrapper, whose codec the batch keeps unless the topic has its own.
-func upConvert(set []byte, r Rules, t *Tripwires) (Batch, error) {
+func upConvert(set []byte, r Rules, t *DecodeCounters) (Batch, error) {
 	t.Decoded(SiteUpConvert)
 	outer, err := outerMessages(set, r)
 	if err != nil {

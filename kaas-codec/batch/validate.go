@@ -21,7 +21,7 @@ const definedBits = compressionMask | appendTimeBit | transactionalBit | control
 //
 // Validate may change attributes, maximum timestamp and CRC of the argument in place, and other
 // bytes until it returns. It does not stamp the append time: the log does when it knows it.
-func Validate(records []byte, r Rules, t *Tripwires) (Batch, error) {
+func Validate(records []byte, r Rules, t *DecodeCounters) (Batch, error) {
 	batch, err := validateAny(records, r, t)
 	if err == nil && r.SegmentBytes > 0 && len(batch) > r.SegmentBytes {
 		return nil, reject(ErrLargerThanSegment, "the record batch has %d bytes, segment.bytes is %d", len(batch), r.SegmentBytes)
@@ -30,7 +30,7 @@ func Validate(records []byte, r Rules, t *Tripwires) (Batch, error) {
 }
 
 // validateAny validates records of any format.
-func validateAny(records []byte, r Rules, t *Tripwires) (Batch, error) {
+func validateAny(records []byte, r Rules, t *DecodeCounters) (Batch, error) {
 	if len(records) == 0 {
 		return nil, reject(ErrInvalidRecord, "no record batch for the partition")
 	}
@@ -48,7 +48,7 @@ func validateAny(records []byte, r Rules, t *Tripwires) (Batch, error) {
 	return upConvert(records, r, t)
 }
 
-func validateBatch(records []byte, r Rules, t *Tripwires) (Batch, error) {
+func validateBatch(records []byte, r Rules, t *DecodeCounters) (Batch, error) {
 	batch, rest, err := split(records)
 	switch {
 	case errors.Is(err, ErrTruncated):

@@ -4,7 +4,7 @@ import "errors"
 
 // validateRecords decodes the records once, checks what the rules ask of them and corrects the
 // batch where Kafka would.
-func validateRecords(batch Batch, r Rules, t *Tripwires) (Batch, error) {
+func validateRecords(batch Batch, r Rules, t *DecodeCounters) (Batch, error) {
 	site := SiteValidation
 	if r.codec(batch.Compression()) != batch.Compression() {
 		site = SiteRecompress
@@ -72,7 +72,7 @@ type correction struct {
 }
 
 // correct applies a correction, and the topic's codec, to a batch with those records.
-func correct(batch Batch, records []byte, r Rules, t *Tripwires, c correction) (Batch, error) {
+func correct(batch Batch, records []byte, r Rules, t *DecodeCounters, c correction) (Batch, error) {
 	if !r.AppendTime && batch.MaxTimestamp() != c.maxTimestamp {
 		batch.SetMaxTimestamp(c.maxTimestamp)
 	}

@@ -22,14 +22,14 @@ type validation struct {
 	bad     int   // records listed
 }
 
-func (c validation) validate(wires *batch.Tripwires) (batch.Batch, error) {
+func (c validation) validate(counters *batch.DecodeCounters) (batch.Batch, error) {
 	rules := batch.DefaultRules()
 	rules.Now = now
 	rules.Version = 9
 	if c.rules != nil {
 		c.rules(&rules)
 	}
-	return batch.Validate(bytes.Clone(c.records), rules, wires)
+	return batch.Validate(bytes.Clone(c.records), rules, counters)
 }
 
 func (c validation) run(t *testing.T) {
@@ -215,8 +215,8 @@ func TestValidateRecompresses(t *testing.T) {
 		for _, target := range codecs {
 			t.Run(fmt.Sprintf("%v to %v", source, target), func(t *testing.T) {
 				sent := golden(t, "v2-"+source.String())
-				var wires batch.Tripwires
-				got, err := validation{records: sent, rules: recompressed(target)}.validate(&wires)
+				var counters batch.DecodeCounters
+				got, err := validation{records: sent, rules: recompressed(target)}.validate(&counters)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -228,7 +228,7 @@ func TestValidateRecompresses(t *testing.T) {
 				if source == target {
 					want = batch.Counts{}
 				}
-				if counts := wires.Snapshot()[batch.SiteRecompress]; counts != want {
+				if counts := counters.Snapshot()[batch.SiteRecompress]; counts != want {
 					t.Errorf("counted %+v", counts)
 				}
 			})
@@ -290,9 +290,9 @@ func TestValidateAllocatesNothing(t *testing.T) {
 		t.Run(codec.String(), func(t *testing.T) {
 			b := build(t, codec, 100)
 			rules := batch.DefaultRules()
-			var wires batch.Tripwires
+			var counters batch.DecodeCounters
 			allocations := testing.AllocsPerRun(100, func() {
-				if _, err := batch.Validate(b, rules, &wires); err != nil {
+				if _, err := batch.Validate(b, rules, &counters); err != nil {
 					t.Fatal(err)
 				}
 			})

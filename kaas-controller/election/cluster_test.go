@@ -508,7 +508,7 @@ func (p *process) ask(ctx context.Context, address string) error {
 
 // serve is a controller that only holds sessions.
 func (p *process) serve(ctx context.Context, given election.Term) error {
-	claim, err := p.c.judge.Hold(fmt.Sprintf("leader.%08x", given.Epoch))
+	claim, err := p.c.judge.OpenClaim(fmt.Sprintf("leader.%08x", given.Epoch))
 	if err != nil {
 		return fmt.Errorf("it was replaced at once: %w", err)
 	}

@@ -153,7 +153,7 @@ func (p *Policy) quotaOf(principal string) int {
 // principal.
 func userOf(principal string) auth.Entity {
 	name, isUser := strings.CutPrefix(principal, "User:")
-	if !isUser || principal == auth.Everybody || name == auth.Default {
+	if !isUser || principal == auth.WildcardPrincipal || name == auth.Default {
 		return auth.Entity{}
 	}
 	return auth.Entity{User: name}

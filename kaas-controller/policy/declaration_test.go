@@ -78,7 +78,7 @@ func TestDeletedDeclarationKeepsTheDenyRulesOfAUserThatCanStillAuthenticate(t *t
 		"password":    {"User:ada", true, ""},
 		"certificate": {"User:CN=ada", false, "secret"},
 		"group":       {"Group:ops", false, ""},
-		"everybody":   {auth.Everybody, false, ""},
+		"everybody":   {auth.WildcardPrincipal, false, ""},
 	} {
 		allow, deny := readsTopic("", "orders"), readsTopic("", "secret")
 		allow.Principal, deny.Principal, deny.Permission = c.principal, c.principal, auth.Deny

@@ -26,7 +26,7 @@ func TestDeclaredPassword(t *testing.T) {
 		{"other mechanism", "ada 256", func() { give("3", "256") }},
 		{"other principal", "bob 256", func() { declare("User:bob"); give("3", "256") }},
 		{"object deleted", "", func() { p.Users["bob"]["512"] = auth.Verifier{}; p.Undeclare("ada") }},
-		{"everybody", "", func() { declare(auth.Everybody); give("4", "256") }},
+		{"everybody", "", func() { declare(auth.WildcardPrincipal); give("4", "256") }},
 	} {
 		step.do()
 		got := ""

@@ -33,8 +33,8 @@ type Record struct {
 
 // Options configure a slot. The zero value works.
 type Options struct {
-	Logger    zerolog.Logger
-	Tripwires *batch.Tripwires // counts where records are decoded; nil: not counted
+	Logger         zerolog.Logger
+	DecodeCounters *batch.DecodeCounters // counts where records are decoded; nil: not counted
 	// TrimBytes is the size of the log, in bytes, below which its size causes no trim; 0 means 1
 	// MiB.
 	TrimBytes int64
@@ -56,7 +56,7 @@ type Progress struct {
 type Slot struct {
 	partition      *storage.Partition
 	log            zerolog.Logger
-	decodeCounters *batch.Tripwires
+	decodeCounters *batch.DecodeCounters
 	trimBytes      int64
 	gapEnd         int64      // the offset after the last gap that the replay found; 0: none
 	trimming       sync.Mutex // one at a time; taken before mu
@@ -84,7 +84,7 @@ func Open(ctx context.Context, p *storage.Partition, apply func(Record, int64) e
 	s := &Slot{
 		partition:      p,
 		log:            o.Logger,
-		decodeCounters: o.Tripwires,
+		decodeCounters: o.DecodeCounters,
 		trimBytes:      o.TrimBytes,
 		live:           newLedger(o.Owner),
 		batch:          batch.NewBuilder(),

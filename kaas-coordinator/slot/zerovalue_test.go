@@ -10,7 +10,7 @@ import (
 )
 
 func TestZeroOptionsKeepEveryKey(t *testing.T) {
-	for _, o := range []slot.Options{{Tripwires: &batch.Tripwires{}}, {TrimBytes: 1}, {}} {
+	for _, o := range []slot.Options{{DecodeCounters: &batch.DecodeCounters{}}, {TrimBytes: 1}, {}} {
 		synctest.Test(t, func(t *testing.T) {
 			v := newVolume(t, vfs.NewMem(64<<20))
 			s, p, want := v.open(o)

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// Patience is how long a forward jump of the wall clock must last before a Clock accepts it. That
+// JumpDelay is how long a forward jump of the wall clock must last before a Clock accepts it. That
 // gives an operator or a time server time to correct the clock before data is deleted.
-const Patience = time.Hour
+const JumpDelay = time.Hour
 
 // tolerance is what a time server may step by; it is believed at once.
 const tolerance = time.Minute
@@ -41,7 +41,7 @@ func Resume(trusted time.Time, wall func() time.Time) *Clock {
 func (c *Clock) Wall() time.Time { return c.wall() }
 
 // Now returns a time that is never ahead of the wall clock. After a forward jump, it continues from
-// the time before the jump until Patience has passed since it first saw the jump.
+// the time before the jump until JumpDelay has passed since it first saw the jump.
 func (c *Clock) Now() time.Time {
 	now, wall := time.Now(), c.wall().Round(0)
 	c.mu.Lock()
@@ -52,7 +52,7 @@ func (c *Clock) Now() time.Time {
 	case leapt && c.ahead.IsZero():
 		c.ahead = now
 		return expected
-	case leapt && now.Sub(c.ahead) < Patience:
+	case leapt && now.Sub(c.ahead) < JumpDelay:
 		return expected
 	}
 	c.trusted, c.at, c.ahead = wall, now, time.Time{}

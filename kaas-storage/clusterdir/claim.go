@@ -64,7 +64,7 @@ func takeClaim(ctx context.Context, dir vfs.Dir, least int64, remove claimRemove
 	if err != nil {
 		return nil, fmt.Errorf("claim cluster directory: %w", err)
 	}
-	handle, err := dir.Hold(claimFormat.name(epoch))
+	handle, err := dir.OpenClaim(claimFormat.name(epoch))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, ErrFenced
 	} else if err != nil {

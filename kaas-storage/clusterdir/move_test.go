@@ -163,7 +163,7 @@ func TestMoveRefusesOtherTargets(t *testing.T) {
 func TestMoveNoticesOthers(t *testing.T) {
 	listsSlot := func(op vfs.Op) bool { return op.Kind == vfs.OpList && op.Path == slotPath }
 	copiesLog := func(op vfs.Op) bool { return op.Kind == vfs.OpCreate && op.Name == "log" }
-	claimsSlot := func(op vfs.Op) bool { return op.Kind == vfs.OpHold && op.Path == slotPath }
+	claimsSlot := func(op vfs.Op) bool { return op.Kind == vfs.OpOpenClaim && op.Path == slotPath }
 	claims := func(op vfs.Op) bool { return op.Kind == vfs.OpMkdir }
 	evict := func(t *testing.T, from, _ *faultfs.Crash) {
 		must.Succeed(t, openDir(t, from, ".").Rmdir("leader.00000000"))
@@ -202,7 +202,7 @@ func TestMoveNoticesOthers(t *testing.T) {
 func TestMoveFencesAFrozenLeaderBeforeItCopies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		from := usedDirectory(t)
-		claim, err := openDir(t, from, slotPath).Hold(slotClaim)
+		claim, err := openDir(t, from, slotPath).OpenClaim(slotClaim)
 		must.Succeed(t, err)
 		defer claim.Close()
 		must.Succeed(t, move(t, from, vfs.NewMem(0), func(op vfs.Op) error {

@@ -101,7 +101,7 @@ func (h *holder) do(ctx context.Context, r request) (answer reply, err error) {
 	case opClaim: // as a broker does: it holds only claims that it has made
 		h.releaseClaim()
 		if err = h.dir.Mkdir(r.Name); err == nil {
-			h.claim, err = h.dir.Hold(r.Name)
+			h.claim, err = h.dir.OpenClaim(r.Name)
 		}
 	case opCheck:
 		err = h.claim.Check()

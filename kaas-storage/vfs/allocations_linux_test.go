@@ -13,7 +13,7 @@ import (
 func TestOSCommitAllocatesLittle(t *testing.T) {
 	dir := openDir(t, openOS(t, t.TempDir()), ".")
 	must.Succeed(t, dir.Mkdir("claim"))
-	claim, err := dir.Hold("claim")
+	claim, err := dir.OpenClaim("claim")
 	must.Succeed(t, err)
 	defer claim.Close()
 	file, err := dir.Create("f")

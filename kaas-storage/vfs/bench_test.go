@@ -45,7 +45,7 @@ func benchmarkReadAt(b *testing.B, fsys vfs.FS) {
 func benchmarkCheck(b *testing.B, fsys vfs.FS) {
 	dir := openDir(b, fsys, ".")
 	must.Succeed(b, dir.Mkdir("leader.00000001"))
-	claim, err := dir.Hold("leader.00000001")
+	claim, err := dir.OpenClaim("leader.00000001")
 	must.Succeed(b, err)
 	defer claim.Close()
 	b.ReportAllocs()

@@ -84,7 +84,7 @@ func (c *cachingClient) hold(t *testing.T, kernel fakeKernel, mountLine string) 
 	if err := errors.Join(dir.Mkdir("claim"), unix.Utimes(c.path, make([]unix.Timeval, 2))); err != nil {
 		t.Fatal(err)
 	}
-	held, err := dir.Hold("claim")
+	held, err := dir.OpenClaim("claim")
 	if err != nil {
 		t.Fatal(err)
 	}

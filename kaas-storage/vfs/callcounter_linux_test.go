@@ -40,7 +40,7 @@ func TestCallCounterCountsEveryOperation(t *testing.T) {
 	must.Succeed(t, errors.Join(file.(vfs.Extender).Truncate(1), file.Close(), dir.Remove("f"), dir.Mkdir("c")))
 	child, err := dir.OpenDir("c")
 	must.Succeed(t, err)
-	claim, err := dir.Hold("c")
+	claim, err := dir.OpenClaim("c")
 	must.Succeed(t, err)
 	parent, err := claim.Parent()
 	must.Succeed(t, err)

@@ -29,7 +29,7 @@ func ExampleClaim() {
 	dir, _ := fsys.OpenDir(".")
 	defer dir.Close()
 	_ = dir.Mkdir("leader.00000001")
-	claim, _ := dir.Hold("leader.00000001")
+	claim, _ := dir.OpenClaim("leader.00000001")
 	defer claim.Close()
 	fmt.Println(claim.Check())
 	_ = dir.Rmdir("leader.00000001")

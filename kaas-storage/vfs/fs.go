@@ -56,8 +56,8 @@ type Dir interface {
 	Stat(name string) (Entry, error)
 	// Sync makes the directory's entries durable (fsync).
 	Sync() error
-	// Hold opens a claim on a sub-directory, without following a link.
-	Hold(name string) (Claim, error)
+	// OpenClaim opens a claim on a sub-directory, without following a link.
+	OpenClaim(name string) (Claim, error)
 	Close() error
 }
 

@@ -112,8 +112,8 @@ func (d *guardedDir) Stat(name string) (Entry, error) {
 	return entry, d.guard.confirm(err)
 }
 
-func (d *guardedDir) Hold(name string) (Claim, error) {
-	claim, err := d.inner.Hold(name)
+func (d *guardedDir) OpenClaim(name string) (Claim, error) {
+	claim, err := d.inner.OpenClaim(name)
 	if err != nil {
 		return nil, d.guard.confirm(err)
 	}

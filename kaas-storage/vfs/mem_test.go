@@ -167,7 +167,7 @@ func churn(dir vfs.Dir, random *rand.Rand) {
 	case 3:
 		_ = dir.Rename(name, other)
 	case 4:
-		if claim, err := dir.Hold(name); err == nil {
+		if claim, err := dir.OpenClaim(name); err == nil {
 			_ = claim.Check()
 			_ = claim.Close()
 		}

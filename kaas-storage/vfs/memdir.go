@@ -104,7 +104,7 @@ func (h *memDirHandle) openFile(name string, writable bool) (File, error) {
 	return h.openNode(node, name, writable), nil
 }
 
-func (h *memDirHandle) Hold(name string) (Claim, error) {
+func (h *memDirHandle) OpenClaim(name string) (Claim, error) {
 	h.fs.Mu.RLock()
 	defer h.fs.Mu.RUnlock()
 	node, err := h.lookupDir("hold", name)

@@ -108,7 +108,7 @@ func TestClaimsUseTheCheckOfTheirMount(t *testing.T) {
 			if err := errors.Join(dir.Mkdir("c"), unix.Utimes(root+"/c", make([]unix.Timeval, 2))); err != nil {
 				t.Fatal(err)
 			}
-			claim, err := dir.Hold("c")
+			claim, err := dir.OpenClaim("c")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -157,7 +157,7 @@ func TestMountBehindALink(t *testing.T) {
 }
 
 func TestClaimOnAMountBelowTheRoot(t *testing.T) {
-	claim, err := (&osDir{openRoot(t, "/")}).Hold("proc")
+	claim, err := (&osDir{openRoot(t, "/")}).OpenClaim("proc")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ const (
 	OpList
 	OpStat
 	OpSyncDir
-	OpHold
+	OpOpenClaim
 	OpCheck
 	OpParent
 	OpReadAt
@@ -41,7 +41,7 @@ const (
 var opNames = [...]string{
 	OpUsage: "usage", OpOpenDir: "open directory", OpMkdir: "mkdir", OpRmdir: "rmdir",
 	OpRemove: "remove", OpRename: "rename", OpCreate: "create", OpOpen: "open",
-	OpOpenWrite: "open for writing", OpList: "list", OpStat: "stat", OpSyncDir: "sync directory", OpHold: "hold",
+	OpOpenWrite: "open for writing", OpList: "list", OpStat: "stat", OpSyncDir: "sync directory", OpOpenClaim: "hold",
 	OpCheck: "check", OpParent: "open parent", OpReadAt: "read", OpWriteAt: "write", OpWriteVec: "write vector",
 	OpExtend: "extend", OpTruncate: "truncate", OpSync: "sync", OpSize: "size", OpCloseDir: "close directory",
 	OpCloseClaim: "close claim", OpCloseFile: "close", OpLink: "link",

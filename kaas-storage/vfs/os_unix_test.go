@@ -86,7 +86,7 @@ func TestOSFollowsNoLinks(t *testing.T) {
 		"OpenDir of FS":     func() error { _, err := fsys.OpenDir("dir"); return err },
 		"MkdirAll":          func() error { return fsys.MkdirAll("dir/sub") },
 		"OpenDir":           func() error { _, err := dir.OpenDir("dir"); return err },
-		"Hold":              func() error { _, err := dir.Hold("dir"); return err },
+		"OpenClaim":         func() error { _, err := dir.OpenClaim("dir"); return err },
 		"Open":              func() error { _, err := dir.Open("file"); return err },
 		"OpenWrite":         func() error { _, err := dir.OpenWrite("file"); return err },
 		"Create":            func() error { _, err := dir.Create("dangling"); return err },

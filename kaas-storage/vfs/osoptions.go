@@ -7,7 +7,7 @@ type OSOptions struct {
 	Modes Modes
 	// Reclaimer, if set, is called when an open fails with EMFILE. The open is then tried again.
 	Reclaimer Reclaimer
-	// ReadOnly makes every call that could change the file system fail with syscall.EROFS, Dir.Hold
+	// ReadOnly makes every call that could change the file system fail with syscall.EROFS, Dir.OpenClaim
 	// included. On FUSE, Direct then returns ErrStaleSize where it would correct a file's cached size.
 	ReadOnly bool
 }

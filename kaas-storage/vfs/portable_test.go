@@ -62,7 +62,7 @@ func TestPortableRmdirIgnoresTheFinder(t *testing.T) {
 
 func TestPortableClaimFollowsItsInode(t *testing.T) {
 	dir := portableDir(t, "claim")
-	claim, err := dir.Hold("claim")
+	claim, err := dir.OpenClaim("claim")
 	expectResult(t, err, nil)
 	defer claim.Close()
 	expectResult(t, errors.Join(dir.Rename("claim", "moved"), dir.Mkdir("claim"), claim.Check(), dir.Rmdir("moved")), nil)

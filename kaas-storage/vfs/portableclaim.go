@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func (d *osDir) Hold(name string) (Claim, error) {
-	d.handle.count(OpHold)
+func (d *osDir) OpenClaim(name string) (Claim, error) {
+	d.handle.count(OpOpenClaim)
 	if err := d.mayChange("hold", name); err != nil {
 		return nil, err
 	}

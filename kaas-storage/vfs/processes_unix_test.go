@@ -36,7 +36,7 @@ func TestOtherProcess(t *testing.T) {
 		command, name, _ := strings.Cut(commands.Text(), " ")
 		switch command {
 		case "hold":
-			claim, err = dir.Hold(name)
+			claim, err = dir.OpenClaim(name)
 		case "check":
 			err = claim.Check()
 		case "mkdir":
@@ -120,7 +120,7 @@ func TestClaimRemovedByAnotherProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	other.do("hold leader.00000001", "<nil>")
-	mine, err := dir.Hold("leader.00000001")
+	mine, err := dir.OpenClaim("leader.00000001")
 	must.Succeed(t, err)
 	defer mine.Close()
 	other.do("check", "<nil>")
@@ -130,7 +130,7 @@ func TestClaimRemovedByAnotherProcess(t *testing.T) {
 	must.Succeed(t, dir.Mkdir("leader.00000001"))
 	other.do("check", "unlinked")
 
-	again, err := dir.Hold("leader.00000001")
+	again, err := dir.OpenClaim("leader.00000001")
 	must.Succeed(t, err)
 	defer again.Close()
 	must.Succeed(t, again.Check())
@@ -148,7 +148,7 @@ func TestClaimRemovedByPath(t *testing.T) {
 	root := t.TempDir()
 	fsys := openOS(t, root)
 	must.Succeed(t, fsys.MkdirAll("a/b/c"))
-	claim, err := openDir(t, fsys, "a/b").Hold("c")
+	claim, err := openDir(t, fsys, "a/b").OpenClaim("c")
 	must.Succeed(t, err)
 	defer claim.Close()
 	must.Succeed(t, os.Rename(root+"/a", root+"/x"))

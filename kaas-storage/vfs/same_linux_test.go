@@ -84,7 +84,7 @@ func (p *player) step() string {
 		child, err := dir.OpenDir(name)
 		return fmt.Sprint("open directory ", name, keep(&p.dirs, child, err))
 	case 9:
-		claim, err := dir.Hold(name)
+		claim, err := dir.OpenClaim(name)
 		return fmt.Sprint("hold ", name, keep(&p.claims, claim, err))
 	case 10:
 		return p.useFile()

@@ -18,8 +18,8 @@ import (
 const (
 	bootstrapService = "bootstrap:9092"
 	dnsCacheTime     = 30 * time.Second
-	// patience is the longest that a client may wait, and that a shutdown without a wait may take.
-	patience = 5 * time.Second
+	// waitLimit is the longest that a client may wait, and that a shutdown without a wait may take.
+	waitLimit = 5 * time.Second
 )
 
 // startBehindDNSCache starts a broker that clients cannot reach at first.
@@ -59,7 +59,7 @@ func (s *scene) produce() (end func() time.Duration) {
 			time.Sleep(500 * time.Millisecond)
 		}
 	})
-	time.Sleep(patience) // until it is connected to all leaders
+	time.Sleep(waitLimit) // until it is connected to all leaders
 	return func() time.Duration {
 		ending.Store(true)
 		work.Wait()
@@ -110,7 +110,7 @@ func TestLastBrokerServesUntilItsSuccessorHasSettled(t *testing.T) {
 			}
 			shutdown := took()
 			time.Sleep(5 * time.Second)
-			if waited := end(); waited >= patience || shutdown > dnsCacheTime+patience {
+			if waited := end(); waited >= waitLimit || shutdown > dnsCacheTime+waitLimit {
 				s.t.Errorf("a client has waited %v, and the shutdown has taken %v", waited, shutdown)
 			}
 		})
@@ -130,7 +130,7 @@ func TestLastBrokerServesUntilThePlatformHasStartedASuccessor(t *testing.T) {
 		s.startBehindDNSCache(1)
 		took()
 		time.Sleep(5 * time.Second)
-		if waited := end(); waited >= patience {
+		if waited := end(); waited >= waitLimit {
 			s.t.Errorf("a client has waited %v", waited)
 		}
 	})
@@ -149,7 +149,7 @@ func TestWaitForASuccessorLeavesTimeForTheHandover(t *testing.T) {
 		if took := s.stop(2)(); took < timeout/2 || took > timeout*3/4 {
 			s.t.Errorf("the shutdown has taken %v of %v", took, timeout)
 		}
-		if apart < 7*time.Second || apart > 7*time.Second+patience {
+		if apart < 7*time.Second || apart > 7*time.Second+waitLimit {
 			s.t.Errorf("the platform was told that the shutdowns were %v apart", apart)
 		}
 	})
@@ -167,7 +167,7 @@ func TestStoppingAllBrokersDoesNotWait(t *testing.T) {
 					time.Sleep(300 * time.Millisecond)
 				}
 				for i, took := range shutdowns {
-					if took := took(); took >= patience {
+					if took := took(); took >= waitLimit {
 						s.t.Errorf("broker %d has taken %v", i+1, took)
 					}
 				}

@@ -29,8 +29,8 @@ func deaf(d vfs.Dir, err error) (vfs.Dir, error) {
 	return deafDir{d}, nil
 }
 
-func (d deafDir) Hold(name string) (vfs.Claim, error) {
-	c, err := d.Dir.Hold(name)
+func (d deafDir) OpenClaim(name string) (vfs.Claim, error) {
+	c, err := d.Dir.OpenClaim(name)
 	return deafClaim{c}, err
 }
 

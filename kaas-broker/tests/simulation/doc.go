@@ -85,7 +85,7 @@
 //   - the claim check before OFFSET_OUT_OF_RANGE: 9 seeds, or 1 of TestWokenLeaderResetsNoConsumer
 //   - the blocking of appends in the last step of a move between volumes: 3
 //   - a broker that comes to a directory that a partition has left goes where it has moved to: 13
-//   - a new leader asks whether it is still assigned (storage.TakeOptions.Entitled): none of
+//   - a new leader asks whether it is still assigned (storage.TakeOptions.StillAssigned): none of
 //     142 random schedules, since no record depends on it; 2 seeds of
 //     TestFrozenNewLeaderLeavesItsSuccessorAlone
 //   - the identity of markers in a partition: 7 seeds of package exactlyonce

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// clientPatience is the longest that a client may wait for a planned change. It is far from the 30 s
+// clientWaitLimit is the longest that a client may wait for a planned change. It is far from the 30 s
 // of a DNS cache.
-const clientPatience = 5 * time.Second
+const clientWaitLimit = 5 * time.Second
 
 // TestRolloutAfterEvictionBehindDNSCache lets a rollout, which ignores the disruption budget, stop
 // the only broker that serves. It then stops all brokers, which must not wait for each other.
@@ -38,8 +38,8 @@ func TestRolloutAfterEvictionBehindDNSCache(t *testing.T) {
 	n.awaitLeaders("[0]")
 	java, dials := endJava(), endDials()
 	t.Logf("Java's producer has waited %s, and a new client %s", java, dials)
-	if max(java, dials) >= clientPatience {
-		t.Errorf("a client has waited %s or longer", clientPatience)
+	if max(java, dials) >= clientWaitLimit {
+		t.Errorf("a client has waited %s or longer", clientWaitLimit)
 	}
 
 	// kaas-1 still waits for DNS caches, so kaas-0 would wait for it for half a minute.

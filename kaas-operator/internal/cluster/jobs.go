@@ -28,7 +28,7 @@ func (p *pass) blockedJobs(ctx context.Context) (found []problem) {
 func (p *pass) diagnoseWaitingJob(ctx context.Context, job *batchv1.Job) cause {
 	switch pod := p.latestPodOf(job); {
 	case pod == nil || hasEnded(pod):
-		return cause{p.lastWarning(ctx, job), job.CreationTimestamp.Add(warningPatience)}
+		return cause{p.lastWarning(ctx, job), job.CreationTimestamp.Add(warningTimeout)}
 	case isReady(pod):
 		return cause{}
 	default:

@@ -14,11 +14,11 @@ import (
 )
 
 const (
-	// warningPatience is for what Kubernetes also reports in a healthy start, such as a pod that is
+	// warningTimeout is for what Kubernetes also reports in a healthy start, such as a pod that is
 	// unschedulable until its claim is bound.
-	warningPatience = 30 * time.Second
-	// startPatience is for a pod without a sign of a fault. It covers a pull, and the wait for DNS caches.
-	startPatience = 3 * time.Minute
+	warningTimeout = 30 * time.Second
+	// startTimeout is for a pod without a sign of a fault. It covers a pull, and the wait for DNS caches.
+	startTimeout = 3 * time.Minute
 	// minReadyAnnotation of the StatefulSet is how many seconds a rollout keeps a new broker unready.
 	minReadyAnnotation = "kaas.rs/min-ready-seconds"
 	// maxLastWords bounds what is quoted of the end of a container's log.
@@ -35,7 +35,7 @@ func (p *pass) diagnosePod(ctx context.Context, pod *corev1.Pod) cause {
 // findPodCause follows the life of a pod, from its end to its start.
 func (p *pass) findPodCause(ctx context.Context, pod *corev1.Pod) cause {
 	if end := pod.DeletionTimestamp; end != nil { // that is the end of the grace period
-		return cause{explained("Terminating", p.lastWarning(ctx, pod), finalizersOf(pod)), end.Add(warningPatience)}
+		return cause{explained("Terminating", p.lastWarning(ctx, pod), finalizersOf(pod)), end.Add(warningTimeout)}
 	}
 	if pod.Status.Reason != "" { // the kubelet has evicted or rejected it
 		return cause{text: explained(pod.Status.Reason, oneLine(pod.Status.Message))}
@@ -47,13 +47,13 @@ func (p *pass) findPodCause(ctx context.Context, pod *corev1.Pod) cause {
 		}
 	}
 	if pod.Spec.NodeName == "" && len(containers) == 0 {
-		return cause{p.whyUnscheduled(ctx, pod), pod.CreationTimestamp.Add(warningPatience)}
+		return cause{p.whyUnscheduled(ctx, pod), pod.CreationTimestamp.Add(warningTimeout)}
 	}
 	if slices.ContainsFunc(containers, func(c corev1.ContainerStatus) bool { return c.State.Waiting != nil }) {
 		if warning := p.lastWarning(ctx, pod); warning != "" {
-			return cause{warning, pod.CreationTimestamp.Add(warningPatience)}
+			return cause{warning, pod.CreationTimestamp.Add(warningTimeout)}
 		}
-		return cause{"ContainerCreating", pod.CreationTimestamp.Add(startPatience)}
+		return cause{"ContainerCreating", pod.CreationTimestamp.Add(startTimeout)}
 	}
 	return p.whyRunningUnready(ctx, pod)
 }
@@ -75,7 +75,7 @@ func containerFault(pod *corev1.Pod, c *corev1.ContainerStatus) string {
 		return explained(waiting.Reason, describeExit(pod, c.Name, last))
 	case waiting != nil && waiting.Reason != "ContainerCreating" && waiting.Reason != "PodInitializing":
 		return explained(waiting.Reason, oneLine(waiting.Message))
-	case running != nil && !c.Ready && last != nil && last.ExitCode != 0 && time.Since(running.StartedAt.Time) < warningPatience:
+	case running != nil && !c.Ready && last != nil && last.ExitCode != 0 && time.Since(running.StartedAt.Time) < warningTimeout:
 		return describeExit(pod, c.Name, last) // between two crashes
 	}
 	return ""
@@ -137,11 +137,11 @@ func (p *pass) whyRunningUnready(ctx context.Context, pod *corev1.Pod) cause {
 	if hasGate && gate.Status == "" && probes.Status == corev1.ConditionTrue {
 		return cause{
 			"the broker runs, but has not set its readiness gate: it cannot reach the Kubernetes API server, or may not patch its pod's status",
-			probes.LastTransitionTime.Add(warningPatience),
+			probes.LastTransitionTime.Add(warningTimeout),
 		}
 	}
 	pace, _ := strconv.Atoi(p.set.Annotations[minReadyAnnotation]) // 0 without one
-	due := podCondition(pod, corev1.PodReady).LastTransitionTime.Add(startPatience + time.Duration(pace)*time.Second)
+	due := podCondition(pod, corev1.PodReady).LastTransitionTime.Add(startTimeout + time.Duration(pace)*time.Second)
 	if gate.Status == corev1.ConditionFalse {
 		return cause{oneLine(gate.Message), due}
 	}

@@ -21,7 +21,7 @@ const delegationsParameter = "/sys/module/nfsv4/parameters/directory_delegations
 // lead makes a claim and uses it as a leader does, after which an NFS client may have its delegation.
 func lead(dir vfs.Dir, name string) vfs.Claim {
 	check(dir.Mkdir(name))
-	claim := orPanic(dir.Hold(name))
+	claim := orPanic(dir.OpenClaim(name))
 	check(orPanic(claim.Parent()).Close())
 	check(claim.Check())
 	return claim

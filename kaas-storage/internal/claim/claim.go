@@ -51,7 +51,7 @@ type Claim struct {
 	fencedPredecessor bool // the claims of that listing are removed
 }
 
-// Check is the fence check. It returns nil if the claim existed when the file system answered, and
+// Check is the claim check. It returns nil if the claim existed when the file system answered, and
 // ErrFenced if it was removed. Any other error means that it could not be checked, and then nothing
 // may be acknowledged.
 func (c *Claim) Check() error {
@@ -147,7 +147,7 @@ func followsLeader(n *logdir.Listing, epoch logdir.Epoch) bool {
 // The highest epoch would vanish, and another takeover would get an epoch and file names that are
 // in use.
 func openClaim(dir vfs.Dir, epoch logdir.Epoch) (*Claim, error) {
-	handle, err := dir.Hold(logdir.ClaimName(logdir.ClaimNumber(epoch)))
+	handle, err := dir.OpenClaim(logdir.ClaimName(logdir.ClaimNumber(epoch)))
 	if logdir.IsGone(err) {
 		return nil, fmt.Errorf("claim of epoch %d of %s was removed at once: %w", epoch, dir.Path(), logdir.ErrFenced)
 	}
@@ -281,7 +281,7 @@ func (c *Claim) removeLower(names *logdir.Listing) error {
 // may be made again. So the verdict is about a handle that is opened before the removal, not about
 // the name.
 func Remove(dir vfs.Dir, name string) error {
-	handle, err := dir.Hold(name)
+	handle, err := dir.OpenClaim(name)
 	switch {
 	case err == nil:
 		defer handle.Close()

@@ -185,9 +185,9 @@ func (d *Dir) Sync() error {
 	return d.failed
 }
 
-// Hold implements vfs.Dir.
-func (d *Dir) Hold(name string) (vfs.Claim, error) {
-	return through(d, func(dir vfs.Dir) (vfs.Claim, error) { return dir.Hold(name) })
+// OpenClaim implements vfs.Dir.
+func (d *Dir) OpenClaim(name string) (vfs.Claim, error) {
+	return through(d, func(dir vfs.Dir) (vfs.Claim, error) { return dir.OpenClaim(name) })
 }
 
 // Close closes the directory for good, when its last user is done.

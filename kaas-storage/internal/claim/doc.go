@@ -16,7 +16,7 @@
 //   - An epoch numbers one leadership of a partition, and is never led twice.
 //   - A claim is the empty directory leader.<epoch> in the partition's directory, which its leader
 //     keeps open.
-//   - The claim check, or fence check, asks the file system through that handle whether the claim
+//   - The claim check asks the file system through that handle whether the claim
 //     still exists.
 //   - To fence a leader is to remove its claim durably. A file system fences if the check then
 //     fails; otherwise the removal is unnoticed.

@@ -72,7 +72,7 @@ func probe(dir vfs.Dir, name string) error {
 	case !errors.Is(err, fs.ErrExist):
 		return &logdir.StorageError{Op: "make probe again", Path: dir.Path(), Err: err}
 	}
-	handle, err := dir.Hold(name)
+	handle, err := dir.OpenClaim(name)
 	if err != nil {
 		return &logdir.StorageError{Op: "hold probe", Path: dir.Path(), Err: err}
 	}

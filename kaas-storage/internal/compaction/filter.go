@@ -49,7 +49,7 @@ func (p *Plan) untouched(b batch.Batch) Result {
 		p.filtered.transactions.data(b)
 		return unchanged(b)
 	}
-	end, _ := p.filtered.transactions.control(b, p.scope.Tripwires)
+	end, _ := p.filtered.transactions.control(b, p.scope.DecodeCounters)
 	return Result{Fate: Unchanged, Batch: b, Aborted: end.aborted}
 }
 
@@ -57,7 +57,7 @@ func (p *Plan) untouched(b batch.Batch) Result {
 // a delete horizon, so that a reader who has seen some of the transaction still sees its end, and
 // goes when that has passed.
 func (p *Plan) control(b batch.Batch, dst []byte) Result {
-	end, err := p.filtered.transactions.control(b, p.scope.Tripwires)
+	end, err := p.filtered.transactions.control(b, p.scope.DecodeCounters)
 	if err != nil {
 		return p.unreadable(Result{Fate: Unchanged, Batch: b, Aborted: end.aborted}, err)
 	}

@@ -155,13 +155,13 @@ func TestMaxTimestamp(t *testing.T) {
 
 // The bytes of a batch of which everything stays are the producer's, whatever encoder made them.
 func TestUnchangedIsNotEncodedAnew(t *testing.T) {
-	var wires batch.Tripwires
+	var counters batch.DecodeCounters
 	log := lay(t, 0, entry{records: "a=1 b=1", codec: batch.Gzip}, entry{records: "c=1"})
-	got := compact(t, log, compaction.Scope{End: 99, Tripwires: &wires})
+	got := compact(t, log, compaction.Scope{End: 99, DecodeCounters: &counters})
 	if &got.log[0][0] != &log[0][0] || &got.log[1][0] != &log[1][0] {
 		t.Error("bytes were copied")
 	}
-	if counts := wires.Snapshot()[batch.SiteCompaction]; counts != (batch.Counts{Decoded: 4}) {
+	if counts := counters.Snapshot()[batch.SiteCompaction]; counts != (batch.Counts{Decoded: 4}) {
 		t.Errorf("tripwires %+v", counts)
 	}
 }

@@ -97,7 +97,7 @@ func (p *Plan) rebuild(b batch.Batch, dst []byte, v verdict) Result {
 		}
 	}
 	remainder.Records = p.records
-	rebuilt, err := b.WithRemainder(dst, remainder, p.scope.Tripwires, batch.SiteCompaction)
+	rebuilt, err := b.WithRemainder(dst, remainder, p.scope.DecodeCounters, batch.SiteCompaction)
 	if err != nil {
 		return p.unreadable(unchanged(b), err)
 	}

@@ -60,7 +60,7 @@ func (w *pass) follow(b batch.Batch) error {
 
 // read places the plan's reader before the first record of a batch.
 func (p *Plan) read(b batch.Batch) error {
-	return p.reader.Reset(b, p.scope.Tripwires, batch.SiteCompaction, p.scope.Limit)
+	return p.reader.Reset(b, p.scope.DecodeCounters, batch.SiteCompaction, p.scope.Limit)
 }
 
 // inOrder refuses records that are not where a batch may have them. Who only looks at headers, as

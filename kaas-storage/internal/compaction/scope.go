@@ -37,8 +37,8 @@ type Scope struct {
 	MapBytes int
 	// Limit bounds the records of one batch, uncompressed. A batch above it counts as unreadable.
 	Limit batch.Limit
-	// Tripwires counts decodes and encodes at [batch.SiteCompaction]; nil counts nothing.
-	Tripwires *batch.Tripwires
+	// DecodeCounters counts decodes and encodes at [batch.SiteCompaction]; nil counts nothing.
+	DecodeCounters *batch.DecodeCounters
 }
 
 // Aborted is an entry of the index of aborted transactions, with the fields of the engine's own

@@ -77,12 +77,12 @@ type ending struct {
 
 // control notes a control batch. With an error it cannot be read; the entry of an aborted
 // transaction says all the same that it ends there.
-func (t *transactions) control(b batch.Batch, wires *batch.Tripwires) (ending, error) {
+func (t *transactions) control(b batch.Batch, counters *batch.DecodeCounters) (ending, error) {
 	t.begin(b.LastOffset())
 	if b.Count() == 0 {
 		return ending{spent: true}, nil
 	}
-	_, ends, err := b.Marker(wires)
+	_, ends, err := b.Marker(counters)
 	if open, known := t.aborted[b.ProducerID()]; known && open.entry.LastOffset == b.LastOffset() {
 		delete(t.aborted, b.ProducerID())
 		return ending{spent: err == nil && !open.seen, aborted: &open.entry, seen: open.seen}, err

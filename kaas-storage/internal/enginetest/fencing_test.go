@@ -57,8 +57,8 @@ func (d lenientDir) Rmdir(name string) error {
 	return truth()
 }
 
-func (d lenientDir) Hold(name string) (vfs.Claim, error) {
-	c, err := d.Dir.Hold(name)
+func (d lenientDir) OpenClaim(name string) (vfs.Claim, error) {
+	c, err := d.Dir.OpenClaim(name)
 	return lenientClaim{c, d.fs}, err
 }
 

@@ -19,7 +19,7 @@ import (
 )
 
 // A leader that lost a partition while it was idle learns it from the first file that is to be
-// opened, as from a fence check.
+// opened, as from a claim check.
 func TestIdleOwnerIsFencedWhenItOpensAFile(t *testing.T) {
 	for name, use := range map[string]func(p *storage.Partition) error{
 		"read": func(p *storage.Partition) error {
@@ -120,7 +120,7 @@ func TestTakeoversCloseTheirDirectory(t *testing.T) {
 			switch op.Kind {
 			case vfs.OpRemove:
 				most.Store(max(most.Load(), open.dirs.Load()-waiting.Load()))
-			case vfs.OpHold:
+			case vfs.OpOpenClaim:
 				if op.After && strings.HasPrefix(op.Path, "p") {
 					waiting.Add(-1)
 				}

@@ -25,7 +25,7 @@ func (b *journalBroker) beginFailover() (end func()) {
 		must.Succeed(b.t, b.fs.MkdirAll(path))
 		dir := b.open(path)
 		must.Succeed(b.t, storage.InitPartition(dir, 0))
-		go b.engine.Take(context.Background(), dir, storage.TakeOptions{Volume: b.volume, Entitled: func() error {
+		go b.engine.Take(context.Background(), dir, storage.TakeOptions{Volume: b.volume, StillAssigned: func() error {
 			<-ended
 			return errors.New("the failover is over")
 		}})

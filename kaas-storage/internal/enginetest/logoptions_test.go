@@ -126,7 +126,7 @@ func TestLockOfConcurrentWriters(t *testing.T) {
 	})
 	inBubble(t, "a failed open unlocks", func(t *testing.T) {
 		disk, failure := vfs.NewMem(0), errors.New("injected")
-		faulty := faultfs.NewFault(disk, func(op vfs.Op) error { return map[vfs.OpKind]error{vfs.OpHold: failure}[op.Kind] })
+		faulty := faultfs.NewFault(disk, func(op vfs.Op) error { return map[vfs.OpKind]error{vfs.OpOpenClaim: failure}[op.Kind] })
 		expectError(t, errorOf(storage.OpenLog(t.Context(), faulty, "data/orders", storage.WithLock())), failure)
 		takeTurns(t, disk, 1)
 	})

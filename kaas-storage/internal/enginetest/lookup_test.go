@@ -98,8 +98,8 @@ func resum(b batch.Batch) {
 // What producers send as the largest timestamp is taken at their word when it is stored: a lookup
 // that went on to the next batch where it is wrong would decompress all of a log.
 func TestLookupDecodesOneBatchWhateverTheHeadersSay(t *testing.T) {
-	tripwires := new(batch.Tripwires)
-	p := newBench(t, newFaulty(16<<20), storage.Options{RetentionInterval: -1, Tripwires: tripwires}).take()
+	decodeCounters := new(batch.DecodeCounters)
+	p := newBench(t, newFaulty(16<<20), storage.Options{RetentionInterval: -1, DecodeCounters: decodeCounters}).take()
 	appendDurable(t, p, stamped(t, 50, 60))
 	for range 10 {
 		appendDurable(t, p, tall(t, 70, 80))
@@ -113,7 +113,7 @@ func TestLookupDecodesOneBatchWhateverTheHeadersSay(t *testing.T) {
 	if newest != want {
 		t.Errorf("the largest is %+v, want %+v", newest, want)
 	}
-	if decodes := tripwires.Snapshot()[batch.SiteTimestampLookup].Decoded; decodes != 2 {
+	if decodes := decodeCounters.Snapshot()[batch.SiteTimestampLookup].Decoded; decodes != 2 {
 		t.Errorf("%d batches were decoded for two questions", decodes)
 	}
 	if found := lookUp(t, p, 75); found.Offset != 3 || found.Timestamp != 80 {

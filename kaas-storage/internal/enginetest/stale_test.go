@@ -32,7 +32,7 @@ func TestStaleDirectoryIsADeletedOne(t *testing.T) {
 		t.Errorf("takeover: %v", err)
 	}
 	f.clear()
-	f.set(stale(vfs.OpHold))
+	f.set(stale(vfs.OpOpenClaim))
 	if _, err := b.engine.Take(context.Background(), b.dir(), storage.TakeOptions{Label: "p", Config: b.config}); !errors.Is(err, storage.ErrFenced) {
 		t.Errorf("takeover whose claim was removed at once: %v", err)
 	}

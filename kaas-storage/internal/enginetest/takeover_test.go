@@ -155,7 +155,7 @@ func (c *handleCount) hook(op vfs.Op) error {
 		c.dirs.Add(1)
 	case vfs.OpCloseDir:
 		c.dirs.Add(-1)
-	case vfs.OpHold:
+	case vfs.OpOpenClaim:
 		c.claims.Add(1)
 	case vfs.OpCloseClaim:
 		c.claims.Add(-1)
@@ -206,12 +206,12 @@ func TestFullWithoutAVolume(t *testing.T) {
 func TestTakeoverByAProcessThatWasReplaced(t *testing.T) {
 	b := newBench(t, vfs.NewMem(16<<20), storage.Options{})
 	replaced := errors.New("replaced")
-	_, err := b.engine.Take(context.Background(), b.dir(), storage.TakeOptions{Label: "p", Config: b.config, Entitled: func() error { return replaced }})
+	_, err := b.engine.Take(context.Background(), b.dir(), storage.TakeOptions{Label: "p", Config: b.config, StillAssigned: func() error { return replaced }})
 	if !errors.Is(err, replaced) {
 		t.Fatalf("the replaced one: %v", err)
 	}
 	successor := b.take()
-	_, err = b.engine.Take(context.Background(), b.dir(), storage.TakeOptions{Label: "p", Config: b.config, Entitled: func() error {
+	_, err = b.engine.Take(context.Background(), b.dir(), storage.TakeOptions{Label: "p", Config: b.config, StillAssigned: func() error {
 		appendDurable(t, successor, records(t, "a", 1, 1000))
 		return replaced
 	}})

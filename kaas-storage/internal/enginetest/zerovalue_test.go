@@ -132,7 +132,7 @@ func TestTakeAndMoveZeroOptions(t *testing.T) {
 			o := options{
 				Take: storage.TakeOptions{
 					Label: "p", MinEpoch: 1, Path: "p", Config: literalConfig(false),
-					Entitled: func() error { return nil }, Ended: func(error) {},
+					StillAssigned: func() error { return nil }, Ended: func(error) {},
 				},
 				Move: storage.MoveOptions{Volume: other, Dir: target, BytesPerSecond: 1 << 20, Progress: func(int64, int64) {}},
 			}

@@ -91,9 +91,9 @@ func (d *gatedDir) Stat(name string) (entry vfs.Entry, err error) {
 	return entry, err
 }
 
-func (d *gatedDir) Hold(name string) (claim vfs.Claim, err error) {
-	err = d.owner.run(d.op(vfs.OpHold, name), func() (string, error) {
-		inner, err := d.inner.Hold(name)
+func (d *gatedDir) OpenClaim(name string) (claim vfs.Claim, err error) {
+	err = d.owner.run(d.op(vfs.OpOpenClaim, name), func() (string, error) {
+		inner, err := d.inner.OpenClaim(name)
 		claim = &gatedClaim{owner: d.owner, inner: inner, path: d.inner.Path(), name: name}
 		return "", err
 	})

@@ -96,8 +96,8 @@ func (d lyingDir) file(f vfs.File, err error) (vfs.File, error) {
 	return lyingFile{f, d.Dir, d.liar}, nil
 }
 
-func (d lyingDir) Hold(name string) (vfs.Claim, error) {
-	c, err := d.Dir.Hold(name)
+func (d lyingDir) OpenClaim(name string) (vfs.Claim, error) {
+	c, err := d.Dir.OpenClaim(name)
 	if err != nil {
 		return nil, err
 	}

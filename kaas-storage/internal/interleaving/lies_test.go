@@ -12,7 +12,7 @@ import (
 
 // Each function here is an engine with one rule of its safety argument taken out.
 
-// commitWithoutCheck acknowledges without the fence check. Checks behind a manifest stay.
+// commitWithoutCheck acknowledges without the claim check. Checks behind a manifest stay.
 func commitWithoutCheck(_ *Owner) *liar {
 	afterManifest := false
 	return &liar{

@@ -33,7 +33,7 @@ func TestEveryRuleIsNeeded(t *testing.T) {
 		plan Plan
 		says string // what the verdict must say, where the lie hides more than the rule asks for
 	}{
-		{"fence check in a commit", commitWithoutCheck, twoOwners(), ""},
+		{"claim check in a commit", commitWithoutCheck, twoOwners(), ""},
 		{"second listing", oneListing, twoOwners(), ""},
 		{"tail", noTail, twoOwners(), ""},
 		{"direct reads past an old size", readsThroughCache, oldSizes(twoOwners()), ""},

@@ -31,8 +31,8 @@ type watchedDir struct {
 
 func (d watchedDir) OpenDir(name string) (vfs.Dir, error) { return watch(d.owner)(d.Dir.OpenDir(name)) }
 
-func (d watchedDir) Hold(name string) (vfs.Claim, error) {
-	inner, err := d.Dir.Hold(name)
+func (d watchedDir) OpenClaim(name string) (vfs.Claim, error) {
+	inner, err := d.Dir.OpenClaim(name)
 	if err != nil {
 		return nil, err
 	}

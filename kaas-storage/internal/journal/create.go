@@ -67,7 +67,7 @@ func createIn(parent vfs.Dir, name string) (vfs.Dir, vfs.Claim, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	claim, err := dir.Hold(claimName)
+	claim, err := dir.OpenClaim(claimName)
 	if err != nil {
 		return nil, nil, errors.Join(err, dir.Close())
 	}

@@ -80,7 +80,7 @@ func TestChangesNothingAndKeepsNothingOpen(t *testing.T) {
 	disk, handles := vfs.NewMem(0), 0
 	watched := faultfs.NewFault(disk, func(op vfs.Op) error {
 		switch {
-		case op.Kind.Mutating() || op.Kind == vfs.OpSync || op.Kind == vfs.OpSyncDir || op.Kind == vfs.OpHold || op.Kind == vfs.OpOpenWrite:
+		case op.Kind.Mutating() || op.Kind == vfs.OpSync || op.Kind == vfs.OpSyncDir || op.Kind == vfs.OpOpenClaim || op.Kind == vfs.OpOpenWrite:
 			t.Errorf("the reader calls %v", op)
 		case op.After && (op.Kind == vfs.OpOpen || op.Kind == vfs.OpOpenDir):
 			handles++

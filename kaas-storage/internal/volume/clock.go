@@ -29,7 +29,7 @@ const (
 //
 // A file server has a clock of its own, but a local disk only repeats the machine's. So the clock
 // file is a further check: a time that is more than longDowntime ahead of it at the start counts as
-// a jump, and is trusted only after clock.Patience, an hour.
+// a jump, and is trusted only after clock.JumpDelay, an hour.
 //
 // There are thus two times. The reported time is what the file system says. The trusted time is the
 // same, except that it stays behind during the wait after a forward jump.

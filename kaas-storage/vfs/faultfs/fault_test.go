@@ -145,7 +145,7 @@ func TestFaultOfReadingOperations(t *testing.T) {
 		vfs.OpList:       func(d vfs.Dir) error { _, err := d.List(); return err },
 		vfs.OpStat:       func(d vfs.Dir) error { _, err := d.Stat("file"); return err },
 		vfs.OpSyncDir:    func(d vfs.Dir) error { return d.Sync() },
-		vfs.OpHold:       func(d vfs.Dir) error { _, err := d.Hold("dir"); return err },
+		vfs.OpOpenClaim:  func(d vfs.Dir) error { _, err := d.OpenClaim("dir"); return err },
 		vfs.OpCloseDir:   func(d vfs.Dir) error { return d.Close() },
 		vfs.OpReadAt:     withFile(func(f vfs.File) error { _, err := f.ReadAt(make([]byte, 1), 0); return err }),
 		vfs.OpSync:       withFile(func(f vfs.File) error { return f.Sync() }),
@@ -178,7 +178,7 @@ func TestFaultOfReadingOperations(t *testing.T) {
 
 func withClaim(run func(vfs.Claim) error) func(vfs.Dir) error {
 	return func(dir vfs.Dir) error {
-		claim, err := dir.Hold("dir")
+		claim, err := dir.OpenClaim("dir")
 		if err != nil {
 			return err
 		}

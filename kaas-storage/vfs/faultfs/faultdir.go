@@ -86,8 +86,8 @@ func (d *faultDir) Stat(name string) (entry vfs.Entry, err error) {
 
 func (d *faultDir) Sync() error { return d.fault.run(d.op(vfs.OpSyncDir, ""), d.inner.Sync) }
 
-func (d *faultDir) Hold(name string) (vfs.Claim, error) {
-	claim, err := opening(d.fault, d.op(vfs.OpHold, name), func() (vfs.Claim, error) { return d.inner.Hold(name) })
+func (d *faultDir) OpenClaim(name string) (vfs.Claim, error) {
+	claim, err := opening(d.fault, d.op(vfs.OpOpenClaim, name), func() (vfs.Claim, error) { return d.inner.OpenClaim(name) })
 	if err != nil {
 		return nil, err
 	}

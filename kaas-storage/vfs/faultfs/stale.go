@@ -88,8 +88,8 @@ func (d *staleDir) Unwrap() vfs.Dir { return d.Dir }
 
 func (d *staleDir) OpenDir(name string) (vfs.Dir, error) { return d.client.dir(d.Dir.OpenDir(name)) }
 
-func (d *staleDir) Hold(name string) (vfs.Claim, error) {
-	claim, err := d.Dir.Hold(name)
+func (d *staleDir) OpenClaim(name string) (vfs.Claim, error) {
+	claim, err := d.Dir.OpenClaim(name)
 	if err != nil {
 		return nil, err
 	}

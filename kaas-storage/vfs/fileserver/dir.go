@@ -174,7 +174,7 @@ func (d *dir) Sync() error {
 	return nil
 }
 
-func (d *dir) Hold(name string) (vfs.Claim, error) {
+func (d *dir) OpenClaim(name string) (vfs.Claim, error) {
 	defer d.lock()()
 	child, err := d.lookup("hold", name)
 	if err != nil {

@@ -13,7 +13,7 @@ func Example() {
 	holder, _ := server.Client("one").Process("holder").OpenDir(".")
 	successor, _ := server.Client("two").Process("taker").OpenDir(".")
 	_ = holder.Mkdir("claim")
-	claim, _ := holder.Hold("claim")
+	claim, _ := holder.OpenClaim("claim")
 	fmt.Println("held:", claim.Check() == nil)
 	_ = successor.Rmdir("claim")
 	fmt.Println("fenced:", errors.Is(claim.Check(), vfs.ErrUnlinked))

@@ -73,7 +73,7 @@ func directoryTests() []test {
 			s.want(err, syscall.EISDIR)
 			_, err = s.root.OpenDir("f")
 			s.want(err, syscall.ENOTDIR)
-			_, err = s.root.Hold("f")
+			_, err = s.root.OpenClaim("f")
 			s.want(err, syscall.ENOTDIR)
 		}},
 		{"missing names", missingNames},
@@ -105,7 +105,7 @@ func missingNames(s *scene) {
 	s.want(err, fs.ErrNotExist)
 	_, err = s.root.Stat("none")
 	s.want(err, fs.ErrNotExist)
-	_, err = s.root.Hold("none")
+	_, err = s.root.OpenClaim("none")
 	s.want(err, fs.ErrNotExist)
 	s.want(s.root.Rename("none", "x"), fs.ErrNotExist)
 	_, err = vfs.ReadFile(s.root, "none", 1)
@@ -182,6 +182,6 @@ func (s *scene) removed(dir vfs.Dir) {
 	s.want(dir.Rmdir("g"), fs.ErrNotExist)
 	s.want(dir.Remove("f"), fs.ErrNotExist)
 	s.want(dir.Rename("f", "g"), fs.ErrNotExist)
-	_, err = dir.Hold("g")
+	_, err = dir.OpenClaim("g")
 	s.want(err, fs.ErrNotExist)
 }

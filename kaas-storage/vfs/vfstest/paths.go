@@ -65,7 +65,7 @@ func badNames(s *scene) {
 		"Open":      func(name string) error { _, err := s.root.Open(name); return err },
 		"OpenWrite": func(name string) error { _, err := s.root.OpenWrite(name); return err },
 		"Stat":      func(name string) error { _, err := s.root.Stat(name); return err },
-		"Hold":      func(name string) error { _, err := s.root.Hold(name); return err },
+		"OpenClaim": func(name string) error { _, err := s.root.OpenClaim(name); return err },
 		"atomic":    func(name string) error { return vfs.WriteFileAtomic(s.root, name, nil) },
 		"ReadFile":  func(name string) error { _, err := vfs.ReadFile(s.root, name, 1); return err },
 	}

@@ -89,7 +89,7 @@ func (s *scene) mkdir(parent vfs.Dir, name string) vfs.Dir {
 
 func (s *scene) hold(parent vfs.Dir, name string) vfs.Claim {
 	s.Helper()
-	claim, err := parent.Hold(name)
+	claim, err := parent.OpenClaim(name)
 	must.Succeed(s.T, err)
 	s.Cleanup(func() { claim.Close() })
 	return claim

@@ -58,7 +58,7 @@ func checkCopyable(rule auth.Rule) error {
 // overlaps reports whether a request may match both ACLs. What kaas cannot interpret may match all.
 func overlaps(deny, allow auth.Rule) bool {
 	isOneUser := func(principal string) bool {
-		return strings.HasPrefix(principal, "User:") && principal != auth.Everybody
+		return strings.HasPrefix(principal, "User:") && principal != auth.WildcardPrincipal
 	}
 	return deny.Resource == allow.Resource && (deny.Resource == auth.Cluster || coversName(deny, allow.Name) || coversName(allow, deny.Name)) &&
 		(deny.Principal == allow.Principal || !isOneUser(deny.Principal) || !isOneUser(allow.Principal)) &&

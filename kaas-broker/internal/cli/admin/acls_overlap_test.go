@@ -13,7 +13,7 @@ import (
 func TestACLCopyWithholdsWhatAnUncopiedDenyLimits(t *testing.T) {
 	operations := []auth.Operation{auth.All, auth.Read, auth.Describe, auth.AlterConfigs, auth.DescribeConfigs}
 	var rules []auth.Rule
-	for _, principal := range []string{"User:a", "User:b", "Group:ops", auth.Everybody} {
+	for _, principal := range []string{"User:a", "User:b", "Group:ops", auth.WildcardPrincipal} {
 		for _, name := range []string{"*", "pay", "payroll", "pay+", "payr+", "x+"} {
 			for _, operation := range operations {
 				rule := auth.Rule{Resource: auth.Topic, Name: name, Pattern: auth.Literal, Principal: principal, Host: "*", Operation: operation, Permission: auth.Allow}

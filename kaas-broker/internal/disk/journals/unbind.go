@@ -154,7 +154,7 @@ func (u *Unbinder) takeOptions(p partition, at assignment.Location) (o storage.T
 	o = storage.TakeOptions{
 		Label: p.String(), Config: preservingConfig(), MinEpoch: u.MinEpoch,
 		// Asked after the claim: a topic that is restored later gets a higher epoch than this one.
-		Entitled: func() error { return errors.Join(u.Check(), u.unchanged(p)) },
+		StillAssigned: func() error { return errors.Join(u.Check(), u.unchanged(p)) },
 	}
 	o.Path = topicdir.PartitionPath(topicdir.Topic{Name: p.topic.Name, ID: p.topic.ID}, p.key.Partition, storage.Epoch(at.Copy))
 	o.Volume, err = u.Store.Volumes.Volume(at.Volume)

@@ -98,7 +98,7 @@ func (f *files) makeClaim() (violated bool, err error) {
 	if err := f.dir.Mkdir(claimName); err != nil {
 		return false, err
 	}
-	f.claim, err = f.dir.Hold(claimName)
+	f.claim, err = f.dir.OpenClaim(claimName)
 	if err != nil {
 		return false, err
 	}

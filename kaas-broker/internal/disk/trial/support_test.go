@@ -194,8 +194,8 @@ func (d *lyingDir) List() ([]vfs.Entry, error) {
 	return entries, err
 }
 
-func (d *lyingDir) Hold(name string) (vfs.Claim, error) {
-	claim, err := d.Dir.Hold(name)
+func (d *lyingDir) OpenClaim(name string) (vfs.Claim, error) {
+	claim, err := d.Dir.OpenClaim(name)
 	if err != nil || d.mount.lie != cachedClaims {
 		return claim, err
 	}

@@ -89,7 +89,7 @@ type accessCheck struct {
 func ruleFor(t *testing.T, way string, permission auth.Permission, pattern auth.PatternType) auth.Rule {
 	t.Helper()
 	words := strings.Fields(way)
-	r := auth.Rule{Name: words[2], Pattern: pattern, Principal: auth.Everybody, Host: auth.Wildcard, Permission: permission}
+	r := auth.Rule{Name: words[2], Pattern: pattern, Principal: auth.WildcardPrincipal, Host: auth.Wildcard, Permission: permission}
 	must.Succeed(t, r.Operation.UnmarshalText([]byte(words[0])))
 	must.Succeed(t, r.Resource.UnmarshalText([]byte(words[1])))
 	if pattern == auth.Prefixed && r.Name != auth.Wildcard {

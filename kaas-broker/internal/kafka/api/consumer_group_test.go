@@ -74,7 +74,7 @@ func TestRegexFollowsTheACLsOfEachMemberOfOneUser(t *testing.T) {
 	members := []struct{ name, addr string }{{"east", "10.1.0.1"}, {"west", "10.2.0.1"}}
 	for name, rules := range map[string][]auth.Rule{
 		"token groups": {read(auth.Topic, "east", "Group:east", "*"), read(auth.Topic, "west", "Group:west", "*")},
-		"hosts":        {read(auth.Topic, "east", "User:app", "10.1.0.0/16"), read(auth.Topic, "west", auth.Everybody, "10.2.0.1")},
+		"hosts":        {read(auth.Topic, "east", "User:app", "10.1.0.0/16"), read(auth.Topic, "west", auth.WildcardPrincipal, "10.2.0.1")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -35,7 +35,7 @@ func newDecompression(budget *limits.MemoryBudget) decompression {
 
 // validate is batch.Validate. Records that turn out to be large are decompressed a second time. The
 // error is also that of ctx.
-func (d decompression) validate(ctx context.Context, records []byte, rules batch.Rules, decodeCounters *batch.Tripwires) (batch.Batch, error) {
+func (d decompression) validate(ctx context.Context, records []byte, rules batch.Rules, decodeCounters *batch.DecodeCounters) (batch.Batch, error) {
 	if !rules.Decompresses(records) {
 		return batch.Validate(records, rules, decodeCounters)
 	}
@@ -46,7 +46,7 @@ func (d decompression) validate(ctx context.Context, records []byte, rules batch
 	return valid, err
 }
 
-func (l decompressionLane) validate(ctx context.Context, records []byte, rules batch.Rules, decodeCounters *batch.Tripwires) (batch.Batch, error) {
+func (l decompressionLane) validate(ctx context.Context, records []byte, rules batch.Rules, decodeCounters *batch.DecodeCounters) (batch.Batch, error) {
 	if err := l.acquire(ctx); err != nil {
 		return nil, err
 	}

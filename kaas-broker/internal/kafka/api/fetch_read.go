@@ -204,7 +204,7 @@ func (c *fetchCall) readOne(ctx context.Context, i int, snapshot *catalog.Snapsh
 		err = cmp.Or(stalled, err)
 	}
 	if row.size > 0 { // the read may have seen a later commit
-		now := row.partition.SettledOffsets()
+		now := row.partition.PublishedOffsets()
 		row.bounds.HighWatermark, row.bounds.LastStable = now.HighWatermark, now.LastStable
 	}
 	if taken > 0 && row.size == 0 { // a batch that did not fit will not fit after a wait either

@@ -164,7 +164,7 @@ type Deps struct {
 	// Levels are those of this process's loggers; nil: no logger follows them.
 	Levels *loglevel.Levels
 	// DecodeCounters counts where records are decoded; nil counts nothing.
-	DecodeCounters *batch.Tripwires
+	DecodeCounters *batch.DecodeCounters
 	Logger         zerolog.Logger
 	// Verifications counts partitions that the coordinator of a transaction was asked about, by
 	// result; nil counts nothing.

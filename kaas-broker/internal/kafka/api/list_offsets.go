@@ -5,7 +5,7 @@ package api
 // Timestamp -1 is the end of the log (the last stable offset for read_committed), -2 is the
 // log start, and -3 is the first record with the largest timestamp. Any other value finds the first
 // record at or after that time. As in Kafka 3.7, all versions accept these. Each response waits for
-// a fence check that began after the request arrived.
+// a claim check that began after the request arrived.
 //
 // Searches cover both tiers of a tiered topic. -4 is its local log start, -5 (from v9) the last tiered
 // offset, and -6 (from v11) the next offset to upload. For other topics these are the log start, -1
@@ -157,7 +157,7 @@ func namedTwice(request *kmsg.ListOffsetsRequest) map[partitionName]bool {
 	return seen
 }
 
-// beginListOffsets begins the fence checks of all partitions, so that they run at the same time.
+// beginListOffsets begins the claim checks of all partitions, so that they run at the same time.
 func (h *Handlers) beginListOffsets(ctx context.Context, r *protocol.Request, snapshot *catalog.Snapshot, request *kmsg.ListOffsetsRequest) {
 	ended := endedContext(ctx)
 	for _, wanted := range request.Topics {

@@ -2,7 +2,7 @@ package api
 
 // OffsetForLeaderEpoch, key 23, v0-v4 (KIP-101, KIP-279, KIP-320).
 //
-// The response waits for a fence check. A replaced leader could return an end offset that is too
+// The response waits for a claim check. A replaced leader could return an end offset that is too
 // low, which the client would take for data loss.
 //
 // Deviations:

@@ -17,7 +17,7 @@ import (
 func (c *produceCall) finish(ctx context.Context) (protocol.Reply, error) {
 	if c.bytesInUse {
 		if err := c.waitAll(ctx); err != nil {
-			return protocol.Reply{Settle: c.written}, err
+			return protocol.Reply{AwaitRecycle: c.written}, err
 		}
 	}
 	if c.failed && c.request.Acks != acksNone {
@@ -27,7 +27,7 @@ func (c *produceCall) finish(ctx context.Context) (protocol.Reply, error) {
 	c.measure()
 	reply := protocol.Reply{Recycle: !c.bytesInUse}
 	if c.bytesInUse {
-		reply.Settle = c.written
+		reply.AwaitRecycle = c.written
 	}
 	if c.request.Acks == acksNone {
 		reply.Close = c.failed

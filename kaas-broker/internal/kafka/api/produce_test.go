@@ -348,11 +348,11 @@ func TestProduceCountsUntilItIsWritten(t *testing.T) {
 				request.TimeoutMillis = 700
 				_, finish := b.start(ctx, request)
 				reply, err := finish(ctx)
-				if left != errors.Is(err, context.Canceled) || reply.Settle == nil {
+				if left != errors.Is(err, context.Canceled) || reply.AwaitRecycle == nil {
 					t.Fatalf("reply %+v, error %v", reply, err)
 				}
 				settled := make(chan bool, 1)
-				go func() { settled <- reply.Settle() }()
+				go func() { settled <- reply.AwaitRecycle() }()
 				synctest.Wait()
 				select {
 				case <-settled:

@@ -57,7 +57,7 @@ type bench struct {
 	catalog        *catalog.Catalog
 	topics         *metastore.Store
 	partitions     *ownership.Manager
-	decodeCounters *batch.Tripwires
+	decodeCounters *batch.DecodeCounters
 	coordinated    *coordinator.Coordinator
 	groups         api.Groups
 	transactions   api.Transactions
@@ -138,13 +138,13 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 	for _, c := range choose {
 		c(&s)
 	}
-	b := &bench{t: t, fs: s.fs, catalog: catalog.New(), decodeCounters: &batch.Tripwires{}}
+	b := &bench{t: t, fs: s.fs, catalog: catalog.New(), decodeCounters: &batch.DecodeCounters{}}
 	b.conn = protocol.NewConn(protocol.ConnInfo{ID: "test", Listener: listenerName, Subject: auth.Subject{Principal: protocol.Anonymous}, Draining: s.draining})
 	cluster, err := clusterdir.Open(context.Background(), s.fs, clusterdir.Options{Path: "__cluster"})
 	must.Succeed(t, err)
 	b.volume, err = storage.OpenVolume(s.fs, storage.VolumeOptions{ClusterID: cluster.ClusterID(), ID: "default"})
 	must.Succeed(t, err)
-	b.engine, err = storage.NewEngine(storage.Options{Tripwires: b.decodeCounters, RetentionInterval: -1, Remote: s.remote})
+	b.engine, err = storage.NewEngine(storage.Options{DecodeCounters: b.decodeCounters, RetentionInterval: -1, Remote: s.remote})
 	must.Succeed(t, err)
 	pool := poolOf(s.dataDir, b.volume, s.volumes)
 	owned := ownership.Options{ClusterID: cluster.ClusterID(), Engine: b.engine, Volumes: pool, Catalog: b.catalog}

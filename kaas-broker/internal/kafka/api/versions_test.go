@@ -119,7 +119,7 @@ func TestListOffsetsTimesOut(t *testing.T) {
 				})
 			})
 			b.topic("t", 1)
-			time.Sleep(time.Millisecond) // the fence check of the takeover must not count
+			time.Sleep(time.Millisecond) // the claim check of the takeover must not count
 			synctest.Wait()
 			hangs.Store(true)
 			defer close(hung)

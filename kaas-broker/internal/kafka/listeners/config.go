@@ -55,7 +55,7 @@ func Limits(n config.Network) protocol.Limits {
 		ConnectionRate:               float64(n.MaxConnectionCreationRate),
 		MaxIdle:                      n.MaxIdle,
 		MaxRequestBytes:              n.MaxRequestBytes,
-		MaxUnauthenticatedBytes:      n.MaxLoginBytes,
+		MaxUnauthenticatedBytes:      n.MaxAuthenticationBytes,
 		SendBufferBytes:              max(n.SendBufferBytes, 0),
 	}
 	if n.MaxConnectionsPerIP == 0 {

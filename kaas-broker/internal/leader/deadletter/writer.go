@@ -65,7 +65,7 @@ type Options struct {
 	Now        func() time.Time
 	// Letters counts records by outcome.
 	Letters        metric.Int64Counter
-	DecodeCounters *batch.Tripwires
+	DecodeCounters *batch.DecodeCounters
 	Logger         zerolog.Logger
 }
 

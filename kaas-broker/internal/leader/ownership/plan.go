@@ -37,7 +37,7 @@ type Plan interface {
 	// was a leader to ask, whatever it answered.
 	Vacate(ctx context.Context, k assignment.Key) (asked bool)
 	// CheckAssigned asks the controller whether this broker may still take a partition. A takeover
-	// calls it before it fences the current leader; see storage.TakeOptions.Entitled.
+	// calls it before it fences the current leader; see storage.TakeOptions.StillAssigned.
 	CheckAssigned(k assignment.Key) error
 	// AwaitLeader returns when any broker leads the partition, or when ctx ends.
 	AwaitLeader(ctx context.Context, k assignment.Key) error

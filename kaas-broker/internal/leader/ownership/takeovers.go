@@ -212,7 +212,7 @@ func (m *Manager) take(ctx context.Context, e *entry, t *leadership, order takeO
 	}
 	o.Ended = func(err error) { m.ended(e, at, t, err) }
 	o.Progress = func(measured, total int) { m.noteProgress(e, measured, total) }
-	o.Entitled = func() error { return m.checkAssigned(e.key, at, t.location) }
+	o.StillAssigned = func() error { return m.checkAssigned(e.key, at, t.location) }
 	return latemarkers.Take(ctx, m.options.Engine, dir, o, func() (vfs.Dir, error) { return at.open(o.Volume, t.location) })
 }
 

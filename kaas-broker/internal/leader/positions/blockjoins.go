@@ -18,7 +18,7 @@ const (
 )
 
 // BlockJoins keeps the consumers of a topic from getting new positions until stop is called. It
-// repeats Coordinator.HoldMembers for all coordinator partitions, and returns once each of them is
+// repeats Coordinator.BlockJoins for all coordinator partitions, and returns once each of them is
 // ready, or has failed.
 func (c Client) BlockJoins(ctx context.Context, topic string, id uuid.UUID) (stop func(), _ error) {
 	stopped, stopRenewing := context.WithCancel(ctx)

@@ -53,7 +53,7 @@ func serve(ctx context.Context, local *dataplane.Ref, r request) response {
 		err = plane.Groups.SeedOffsets(ctx, []coordinator.GroupSeed{r.seed()})[0]
 	case r.BlockJoins:
 		var ready bool
-		if ready, err = plane.Groups.HoldMembers(ctx, r.Slot, r.Topic, r.ID); err == nil {
+		if ready, err = plane.Groups.BlockJoins(ctx, r.Slot, r.Topic, r.ID); err == nil {
 			return response{Blocked: true, Waiting: !ready}
 		}
 	case r.Evict:

@@ -29,7 +29,7 @@ const userPrincipal = "User:"
 
 // QuotaSubject is the entity of the user's quotas. It is the zero value for a principal that is not one user.
 func (u User) QuotaSubject() Subject {
-	if name, is := strings.CutPrefix(u.Principal, userPrincipal); is && u.Principal != auth.Everybody && name != DefaultEntity {
+	if name, is := strings.CutPrefix(u.Principal, userPrincipal); is && u.Principal != auth.WildcardPrincipal && name != DefaultEntity {
 		return Subject{User: name}
 	}
 	return Subject{}

@@ -10,7 +10,7 @@ const maxOpenACLs = 100
 func openACLs(rules []auth.Rule) []auth.Rule {
 	open := []auth.Rule{}
 	for _, r := range rules {
-		everyone := r.Principal == auth.Everybody || r.Principal == auth.Anonymous
+		everyone := r.Principal == auth.WildcardPrincipal || r.Principal == auth.Anonymous
 		everything := r.Resource == auth.Cluster || r.Pattern == auth.Literal && r.Name == auth.Wildcard
 		harmless := r.Operation == auth.Describe || r.Operation == auth.DescribeConfigs || r.Operation == auth.IdempotentWrite
 		if r.Permission == auth.Allow && everyone && everything && !harmless && len(open) < maxOpenACLs {

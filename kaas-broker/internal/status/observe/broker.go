@@ -44,7 +44,7 @@ type Broker struct {
 	Throttle       *throttle.Throttle
 	Limits         *usage.Limits // may be nil
 	Traffic        *traffic.Topics
-	DecodeCounters *batch.Tripwires
+	DecodeCounters *batch.DecodeCounters
 	Server         *protocol.Server
 	Problems       *problems.Board
 	Waits          *RequestWaits

@@ -9,7 +9,7 @@ import (
 
 // callKinds are the values of the attribute "kind", and the operations that each one sums up.
 var callKinds = map[string][]vfs.OpKind{
-	"open":   {vfs.OpOpen, vfs.OpOpenWrite, vfs.OpOpenDir, vfs.OpHold, vfs.OpParent},
+	"open":   {vfs.OpOpen, vfs.OpOpenWrite, vfs.OpOpenDir, vfs.OpOpenClaim, vfs.OpParent},
 	"create": {vfs.OpCreate, vfs.OpLink},
 	"close":  {vfs.OpCloseFile, vfs.OpCloseDir, vfs.OpCloseClaim},
 	"read":   {vfs.OpReadAt},

@@ -103,7 +103,7 @@ func claimInVain(number int) step {
 			return err
 		}
 		_, err = b.engine.Take(b.ctx, dir, storage.TakeOptions{
-			Volume: b.volumes[firstVolume], Config: w.configs[number], Entitled: func() error { return errNotLeader },
+			Volume: b.volumes[firstVolume], Config: w.configs[number], StillAssigned: func() error { return errNotLeader },
 		})
 		return err
 	}}

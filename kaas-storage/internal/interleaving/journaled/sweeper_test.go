@@ -37,7 +37,7 @@ func TestSweeperKeepsAJournalThatWasFinishedMeanwhile(t *testing.T) {
 	play(t, t.Name(), largeFiles(), func(w *world) {
 		a, sweeper := w.broker("a"), w.broker("sweeper")
 		creation := w.runUntil(calls(a, vfs.OpRename, ".tmp"), a, required(take(0)))
-		fence := w.runUntil(calls(sweeper, vfs.OpHold, "/open"), sweeper, sweep())
+		fence := w.runUntil(calls(sweeper, vfs.OpOpenClaim, "/open"), sweeper, sweep())
 		w.resume(creation)
 		w.do(a, acked(0))
 		w.expect(w.journalWrites() == 1, "a has not bound")
