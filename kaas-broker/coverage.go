@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // coverage implements api.Coverage.
@@ -13,7 +13,7 @@ type coverage struct{ broker *Broker }
 
 func (c coverage) Served() adminapi.Coverage {
 	served := slices.DeleteFunc(c.broker.groups.ServedSlots(), func(slot int) bool {
-		_, leads := c.broker.partitions.Own(office.Slot(int32(slot))) // it may know of a fencing first
+		_, leads := c.broker.partitions.Own(active.Slot(int32(slot))) // it may know of a fencing first
 		return !leads
 	})
 	return adminapi.Coverage{Served: served, Total: c.broker.stores.Slots.Count()}

@@ -10,7 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/observe"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
@@ -42,7 +42,7 @@ func (f *fixture) deny(topic string, among ...*node) error {
 
 func (f *fixture) expectUnconfirmed(err error, by *node) {
 	f.t.Helper()
-	if !errors.Is(err, office.ErrUnconfirmed) || !strings.Contains(err.Error(), fmt.Sprintf("brokers [%d]", by.id())) {
+	if !errors.Is(err, active.ErrUnconfirmed) || !strings.Contains(err.Error(), fmt.Sprintf("brokers [%d]", by.id())) {
 		f.t.Errorf("%v, want that broker %d has not confirmed", err, by.id())
 	}
 }

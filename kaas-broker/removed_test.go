@@ -16,9 +16,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -97,7 +97,7 @@ func (f *fixture) ordersKey() assignment.Key {
 }
 
 func (f *fixture) slotKey(group string) assignment.Key {
-	return office.Slot(int32(slot.Of(group, f.nodes[0].parts.Stores.Slots.Count())))
+	return active.Slot(int32(slot.Of(group, f.nodes[0].parts.Stores.Slots.Count())))
 }
 
 // This is what find -type d -empty -delete does.

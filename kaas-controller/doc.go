@@ -3,6 +3,6 @@
 //
 // Package balancer plans partition leadership, and is useful alone. Package declare has the types
 // for a platform that declares topics and users. Packages assignment and policy read what a
-// cluster has stored. Packages election, office, session and trust form a cluster together, and
+// cluster has stored. Packages election, active, session and trust form a cluster together, and
 // kaas-broker shows how to connect them.
 package controller

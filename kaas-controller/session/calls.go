@@ -5,9 +5,9 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // calls are the requests that a broker sends to the controller outside the session's stream.
@@ -20,7 +20,7 @@ type calls interface {
 type remote struct {
 	service    controllerv1.ControllerServiceClient
 	heartbeats controllerv1.HeartbeatServiceClient
-	hello      office.Hello
+	hello      active.Hello
 }
 
 func (r remote) confirm(ctx context.Context) (assignment.Version, error) {
@@ -45,7 +45,7 @@ func (r remote) topic(ctx context.Context, id uuid.UUID) (*assignment.Topic, boo
 // here calls the controller in this process.
 type here struct {
 	active *activeState
-	hello  office.Hello
+	hello  active.Hello
 }
 
 func (h here) confirm(ctx context.Context) (assignment.Version, error) {

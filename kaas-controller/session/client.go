@@ -12,8 +12,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/rs/zerolog"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
@@ -27,7 +27,7 @@ const (
 // ClientOptions describe a broker to its controller. Each field is required unless its comment says
 // otherwise.
 type ClientOptions struct {
-	Hello office.Hello
+	Hello active.Hello
 	// Controller returns the active controller, or false if none is known. ControllerChanged
 	// receives after that has changed.
 	Controller        func() (Controller, bool)
@@ -49,10 +49,10 @@ type ClientOptions struct {
 	Decide func(*policy.Policy)
 	// Usage is called with each ServerOptions.Usage that arrives, and must not block. It is not
 	// called while the controller is in this process. It may be nil.
-	Usage func(*office.Usage)
+	Usage func(*active.Usage)
 	// Report returns this broker's state; its slice must not be modified afterwards. ReportChanged
 	// receives when that should be reported at once.
-	Report        func() office.Report
+	Report        func() active.Report
 	ReportChanged <-chan struct{}
 	// TLS returns the configuration that authenticates a node, as trust.Trust.ClientTLS does. nil:
 	// connections are not encrypted.
@@ -68,7 +68,7 @@ type Client struct {
 	notify  chan struct{} // has one element when newest may have to be applied
 
 	mu      sync.Mutex
-	hello   office.Hello            // with the newest listeners
+	hello   active.Hello            // with the newest listeners
 	rejoin  context.CancelCauseFunc // ends the present attempt; nil before the first
 	joining Controller              // the target of the present attempt
 	calls   calls                   // nil without a session
@@ -94,7 +94,7 @@ func NewClient(o ClientOptions) *Client {
 }
 
 // Run keeps a session with the controller until ctx ends, and then returns nil. It returns
-// office.ErrReplaced when a newer process serves this node id: this one must exit.
+// active.ErrReplaced when a newer process serves this node id: this one must exit.
 func (c *Client) Run(ctx context.Context) error {
 	if o := &c.options; o.Controller == nil || o.Apply == nil || o.Report == nil {
 		return errors.New("join the controller: ClientOptions needs Controller, Apply and Report")
@@ -112,7 +112,7 @@ func (c *Client) Run(ctx context.Context) error {
 			missing.lasts(Controller{}, nil)
 		} else {
 			joined, err := c.join(ctx, controller)
-			if errors.Is(err, office.ErrReplaced) {
+			if errors.Is(err, active.ErrReplaced) {
 				return err
 			}
 			if errors.Is(err, errMoved) || errors.Is(err, errReaddressed) {
@@ -125,7 +125,7 @@ func (c *Client) Run(ctx context.Context) error {
 			case joined:
 				backoff.Reset()
 				missing.ended(controller, err)
-				if !Unanswered(err) && !errors.Is(err, office.ErrEnded) {
+				if !Unanswered(err) && !errors.Is(err, active.ErrEnded) {
 					c.options.Reset(controller)
 				}
 			default:

@@ -11,13 +11,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/session"
 )
 
-// Three brokers, one of them with a real office.Controller. One dies, and the others take its
+// Three brokers, one of them with a real active.Controller. One dies, and the others take its
 // partitions.
 func TestClusterLosesABroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -34,8 +34,8 @@ func TestClusterLosesABroker(t *testing.T) {
 		}, []*assignment.Topic{orders})
 		c := deskOf(kept.current)
 		c.node, c.host = 1, network.Host("10.0.0.1")
-		opened := office.New(office.Options{
-			Node: 1, Assignments: kept, DirectoryHeartbeats: func() []office.DirectoryHeartbeat { return nil },
+		opened := active.New(active.Options{
+			Node: 1, Assignments: kept, DirectoryHeartbeats: func() []active.DirectoryHeartbeat { return nil },
 			Refuses: func(ctx context.Context, address string) bool {
 				_, err := c.host.Dial(ctx, "tcp", address)
 				return errors.Is(err, syscall.ECONNREFUSED)
@@ -74,7 +74,7 @@ func newLeader(node int32, host *memnet.Host, c *controller) *session.Client {
 		}
 	}
 	o := session.ClientOptions{
-		Hello:      office.Hello{Node: node, Incarnation: int64(node), Peer: fmt.Sprintf("10.0.0.%d:9094", node)},
+		Hello:      active.Hello{Node: node, Incarnation: int64(node), Peer: fmt.Sprintf("10.0.0.%d:9094", node)},
 		Controller: func() (session.Controller, bool) { return session.Controller{Node: 1, Address: c.address()}, true },
 		Dial:       host.Dial,
 		Server:     c.server,
@@ -82,7 +82,7 @@ func newLeader(node int32, host *memnet.Host, c *controller) *session.Client {
 			mu.Lock()
 			defer mu.Unlock()
 			for number, p := range a.Slots {
-				lead(office.Slot(int32(number)), p)
+				lead(active.Slot(int32(number)), p)
 			}
 			for _, t := range a.Topics() {
 				for number, p := range t.Partitions {
@@ -95,12 +95,12 @@ func newLeader(node int32, host *memnet.Host, c *controller) *session.Client {
 			}
 		},
 		ReportChanged: changed,
-		Report: func() office.Report {
+		Report: func() active.Report {
 			mu.Lock()
 			defer mu.Unlock()
-			r := office.Report{Reached: true}
+			r := active.Report{Reached: true}
 			for key, epoch := range leads {
-				r.Led = append(r.Led, office.Led{Key: key, Epoch: epoch})
+				r.Led = append(r.Led, active.Led{Key: key, Epoch: epoch})
 			}
 			return r
 		},

@@ -12,9 +12,9 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // newest returns the assignment for answers to operators, and the active state if this broker is the
@@ -66,7 +66,7 @@ func (s service) GetAssignment(context.Context, *controllerv1.GetAssignmentReque
 func (s service) GetPartition(ctx context.Context, r *controllerv1.GetPartitionRequest) (*controllerv1.GetPartitionResponse, error) {
 	a, d := s.newest()
 	rows := a.Slots
-	key := office.Slot(r.GetPartition())
+	key := active.Slot(r.GetPartition())
 	if r.GetTopic() != "" {
 		t, found := a.Named(r.GetTopic())
 		if !found {
@@ -102,7 +102,7 @@ const forwardTimeout = 2 * time.Second
 // forwarded once at most.
 func (s *Server) forwardTo(forwarded bool) (remote, error) {
 	if forwarded || s.options.Session == nil {
-		return remote{}, office.ErrEnded
+		return remote{}, active.ErrEnded
 	}
 	controller, err := s.options.Session().present()
 	if err != nil {
@@ -115,7 +115,7 @@ func (s *Server) forwardTo(forwarded bool) (remote, error) {
 	return other, nil
 }
 
-func encodeMove(m office.Move) *controllerv1.Move {
+func encodeMove(m active.Move) *controllerv1.Move {
 	return &controllerv1.Move{Time: timestamppb.New(m.Time), From: m.From, To: m.To, Reason: m.Reason}
 }
 

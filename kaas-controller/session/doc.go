@@ -14,6 +14,6 @@
 // node ids are not verified.
 //
 // To form a cluster, a program runs a [Server] and a [Client] on each node, and gives the server the
-// controller of package office while that node is elected. [Ask] tells whether a node is the active
+// controller of package active while that node is elected. [Ask] tells whether a node is the active
 // controller.
 package session

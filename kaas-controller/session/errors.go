@@ -6,10 +6,10 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 )
 
-// Errors of a broker's session, in addition to those of package office.
+// Errors of a broker's session, in addition to those of package active.
 var (
 	// ErrNoSession means that a call needs a session with the controller, and there is none.
 	ErrNoSession = errors.New("no session with a controller")
@@ -31,14 +31,14 @@ func Unanswered(err error) bool {
 	return errors.Is(err, errSilent) || (errors.As(err, &timeout) && timeout.Timeout())
 }
 
-// meanings maps Connect codes to the errors of package office that they stand for on the wire.
+// meanings maps Connect codes to the errors of package active that they stand for on the wire.
 // Connect itself returns none of these codes.
 func meanings() map[connect.Code]error {
 	return map[connect.Code]error{
-		connect.CodeAlreadyExists:      office.ErrReplaced,
-		connect.CodeAborted:            office.ErrRejoined,
-		connect.CodeFailedPrecondition: office.ErrNotJoined,
-		connect.CodeOutOfRange:         office.ErrEnded,
+		connect.CodeAlreadyExists:      active.ErrReplaced,
+		connect.CodeAborted:            active.ErrRejoined,
+		connect.CodeFailedPrecondition: active.ErrNotJoined,
+		connect.CodeOutOfRange:         active.ErrEnded,
 	}
 }
 

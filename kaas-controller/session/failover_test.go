@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/session"
 )
 
@@ -34,7 +34,7 @@ func TestOnlyABrokenSessionIsAReset(t *testing.T) {
 				case "cut link":
 					network.Cut(c.host, b.host)
 				case "ended term":
-					c.set(func() { c.refuse = office.ErrEnded })
+					c.set(func() { c.refuse = active.ErrEnded })
 				}
 				time.Sleep(time.Minute)
 				leave()

@@ -10,18 +10,18 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // heartbeatSource is an ActiveController that remembers heartbeats. It is a separate interface so
 // that other implementations of ActiveController keep compiling.
 type heartbeatSource interface {
-	Brokers() []office.BrokerStatus
-	History(node int32) (office.BrokerHistory, bool)
+	Brokers() []active.BrokerStatus
+	History(node int32) (active.BrokerHistory, bool)
 }
 
-var _ heartbeatSource = (*office.Controller)(nil)
+var _ heartbeatSource = (*active.Controller)(nil)
 
 func (d *activeState) heartbeats() (heartbeatSource, bool) {
 	if d == nil {
@@ -96,7 +96,7 @@ type heartbeatEncoder struct {
 	now        time.Time
 }
 
-func (e heartbeatEncoder) broker(b office.BrokerStatus) *controllerv1.Broker {
+func (e heartbeatEncoder) broker(b active.BrokerStatus) *controllerv1.Broker {
 	m := encodeBroker(b.Broker)
 	m.Reason = &b.Reason
 	if last := b.Last; !last.Time.IsZero() {
@@ -108,11 +108,11 @@ func (e heartbeatEncoder) broker(b office.BrokerStatus) *controllerv1.Broker {
 	return m
 }
 
-func (e heartbeatEncoder) history(h office.BrokerHistory) *controllerv1.GetHeartbeatsResponse {
+func (e heartbeatEncoder) history(h active.BrokerHistory) *controllerv1.GetHeartbeatsResponse {
 	return &controllerv1.GetHeartbeatsResponse{
 		Broker: e.broker(h.BrokerStatus), Controller: e.controller, Since: timestamppb.New(h.Since),
 		Changes: mapAll(h.Changes, encodeStateChange),
-		Heartbeats: mapAll(h.Heartbeats, func(b office.Heartbeat) *controllerv1.Heartbeat {
+		Heartbeats: mapAll(h.Heartbeats, func(b active.Heartbeat) *controllerv1.Heartbeat {
 			return &controllerv1.Heartbeat{
 				Time: timestamppb.New(b.Time), Gap: elapsed(b.Previous, b.Time), RoundTrip: e.roundTrip(h.ID, b),
 				Incarnation: b.Incarnation, Applied: encodeVersion(b.Applied), Leading: int32(b.Leading),
@@ -123,14 +123,14 @@ func (e heartbeatEncoder) history(h office.BrokerHistory) *controllerv1.GetHeart
 }
 
 // roundTrip is nil if it was not measured. The controller's own broker uses no network: 0.
-func (e heartbeatEncoder) roundTrip(node int32, b office.Heartbeat) *durationpb.Duration {
+func (e heartbeatEncoder) roundTrip(node int32, b active.Heartbeat) *durationpb.Duration {
 	if b.RoundTrip == 0 && node != e.controller {
 		return nil
 	}
 	return durationpb.New(b.RoundTrip.Round(time.Microsecond))
 }
 
-func encodeStateChange(c office.StateChange) *controllerv1.StateChange {
+func encodeStateChange(c active.StateChange) *controllerv1.StateChange {
 	return &controllerv1.StateChange{
 		Time: timestamppb.New(c.Time), From: string(c.From), To: string(c.To), Reason: c.Reason, Incarnation: c.Incarnation,
 		HeartbeatAge: elapsed(c.LastHeartbeat, c.Time), DirectoryHeartbeatAge: elapsed(c.LastDirectoryHeartbeat, c.Time),

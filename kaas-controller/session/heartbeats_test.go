@@ -19,10 +19,10 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/descriptorpb"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/session"
 )
 
@@ -90,15 +90,15 @@ func TestEveryBrokerShowsHeartbeats(t *testing.T) {
 		kept := &memoryStore{current: assignment.With(assignment.Assignment{Version: assignment.Version{Epoch: 5, Generation: 1}, Controller: 1}, nil)}
 		c := deskOf(kept.current)
 		c.node, c.host = 1, network.Host("10.0.0.1")
-		active := office.New(office.Options{Node: 1, Assignments: kept, DirectoryHeartbeats: func() []office.DirectoryHeartbeat { return nil }})
-		c.server.Open(active, kept.Current, c.decided)
-		start(t, active.Run)
+		elected := active.New(active.Options{Node: 1, Assignments: kept, DirectoryHeartbeats: func() []active.DirectoryHeartbeat { return nil }})
+		c.server.Open(elected, kept.Current, c.decided)
+		start(t, elected.Run)
 		stop := mount(t, c, nil)
 		start(t, newLeader(1, c.host, c).Run)
 		b, follower := follow(t, network, c)
 
 		// The report at 1 s takes 30 ms. The controller echoes that, and the report at 2 s has it.
-		b.say(office.Report{Applied: assignment.Version{Epoch: 5, Generation: 1}, Stalled: true})
+		b.say(active.Report{Applied: assignment.Version{Epoch: 5, Generation: 1}, Stalled: true})
 		time.Sleep(999 * time.Millisecond)
 		network.Cut(b.host, c.host)
 		time.Sleep(31 * time.Millisecond)

@@ -9,9 +9,9 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
@@ -82,14 +82,14 @@ func (c *Client) awaitOther(ctx context.Context, controller Controller) bool {
 }
 
 // joinHere runs a session with the controller in this process.
-func (c *Client) joinHere(ctx context.Context, work *sync.WaitGroup, d *activeState, hello office.Hello) (joined bool, err error) {
+func (c *Client) joinHere(ctx context.Context, work *sync.WaitGroup, d *activeState, hello active.Hello) (joined bool, err error) {
 	member, err := d.active.Join(hello)
 	if err != nil {
 		return false, err
 	}
 	defer member.Leave(false)
 	work.Go(func() {
-		_ = c.report(ctx, func(r office.Report) error {
+		_ = c.report(ctx, func(r active.Report) error {
 			member.Report(r)
 			return nil
 		})
@@ -146,7 +146,7 @@ func (c *Client) receive(ctx context.Context, stream *clientStream, silent *time
 }
 
 // send sends the hello, and then reports. Errors of the stream surface in receive.
-func (c *Client) send(ctx context.Context, stream *clientStream, hello office.Hello) {
+func (c *Client) send(ctx context.Context, stream *clientStream, hello active.Hello) {
 	defer func() { _ = stream.CloseRequest() }() // unblocks the reader of the request stream
 	err := stream.Send(&controllerv1.SessionRequest{
 		Content: &controllerv1.SessionRequest_Hello{Hello: encodeHello(hello)},
@@ -156,9 +156,9 @@ func (c *Client) send(ctx context.Context, stream *clientStream, hello office.He
 		return
 	}
 	known := led{}
-	var sentLoad *office.Load
+	var sentLoad *active.Load
 	var sizes sentSizes
-	_ = c.report(ctx, func(r office.Report) error {
+	_ = c.report(ctx, func(r active.Report) error {
 		r.RoundTrip, _ = c.RoundTrip()
 		report := known.encode(r)
 		report.Sizes = sizes.encode(r.Sizes)
@@ -174,7 +174,7 @@ func (c *Client) send(ctx context.Context, stream *clientStream, hello office.He
 }
 
 // report sends this broker's state after each change, and otherwise each second.
-func (c *Client) report(ctx context.Context, say func(office.Report) error) error {
+func (c *Client) report(ctx context.Context, say func(active.Report) error) error {
 	ticker := time.NewTicker(beat)
 	defer ticker.Stop()
 	for {

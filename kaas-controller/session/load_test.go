@@ -11,9 +11,9 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/session"
 )
 
@@ -40,19 +40,19 @@ func TestReportsWithLoadTakeUnder500BytesASecond(t *testing.T) {
 		start(t, session.NewClient(b.options).Run)
 		began := time.Now()
 		for round := range int64(10) {
-			want := office.Report{
-				Standby: assignment.Drained, Load: &office.Load{Total: 1<<30 + round},
-				Probes: []office.Probe{{Volume: assignment.DefaultVolume, Latency: time.Millisecond, Failing: true, Streak: time.Hour, Lost: time.Minute}},
-				Evidence: &office.Evidence{
+			want := active.Report{
+				Standby: assignment.Drained, Load: &active.Load{Total: 1<<30 + round},
+				Probes: []active.Probe{{Volume: assignment.DefaultVolume, Latency: time.Millisecond, Failing: true, Streak: time.Hour, Lost: time.Minute}},
+				Evidence: &active.Evidence{
 					Paused: time.Second, Links: map[int32]time.Duration{2: time.Minute}, MountLost: true, DirectoryUnreadable: true,
 					Observed: time.Hour, Recent: map[string][]time.Duration{"": {0}, "bulk": {time.Second, time.Minute}},
 				},
 			}
 			for i := range byte(128) {
-				want.Load.Heaviest = append(want.Load.Heaviest, office.PartitionLoad{Key: office.Key{Topic: uuid.UUID{1, i}, Partition: 999}, Weight: 8 << 20})
+				want.Load.Heaviest = append(want.Load.Heaviest, active.PartitionLoad{Key: active.Key{Topic: uuid.UUID{1, i}, Partition: 999}, Weight: 8 << 20})
 			}
 			b.say(want)
-			time.Sleep(office.LoadInterval)
+			time.Sleep(active.LoadInterval)
 			all := c.joined()[0].said()
 			if got := all[len(all)-1]; !reflect.DeepEqual(got, want) {
 				t.Fatalf("the controller got %+v, want %+v", got, want)

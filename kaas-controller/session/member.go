@@ -9,9 +9,9 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 const (
@@ -64,7 +64,7 @@ func (s service) Session(ctx context.Context, stream *stream) error {
 }
 
 // listen passes on reports until the stream ends, or times out with os.ErrDeadlineExceeded.
-func listen(stream *stream, c caller, member office.Member, clock *echo) error {
+func listen(stream *stream, c caller, member active.Member, clock *echo) error {
 	said := reports{known: led{}}
 	for {
 		_ = c.stream.SetReadDeadline(time.Now().Add(silence))
@@ -86,7 +86,7 @@ func listen(stream *stream, c caller, member office.Member, clock *echo) error {
 
 // tell sends assignments until ctx or the session ends, and each policy before the assignment that
 // names it. While one is sent, newer ones replace each other, so that a slow reader costs no memory.
-func tell(ctx context.Context, stream *stream, c caller, member office.Member, clock *echo, policies *sentPolicy, usage sentUsage) error {
+func tell(ctx context.Context, stream *stream, c caller, member active.Member, clock *echo, policies *sentPolicy, usage sentUsage) error {
 	send := func(response *controllerv1.SessionResponse) error {
 		_ = c.stream.SetWriteDeadline(time.Now().Add(silence))
 		response.Echo = clock.now()
@@ -121,7 +121,7 @@ func tell(ctx context.Context, stream *stream, c caller, member office.Member, c
 }
 
 // await returns an assignment newer than sent, or nil when a heartbeat is due.
-func await(ctx context.Context, member office.Member, sent *assignment.Assignment) (*assignment.Assignment, error) {
+func await(ctx context.Context, member active.Member, sent *assignment.Assignment) (*assignment.Assignment, error) {
 	var after assignment.Version
 	if sent != nil {
 		after = sent.Version
@@ -135,15 +135,15 @@ func await(ctx context.Context, member office.Member, sent *assignment.Assignmen
 	return next, err
 }
 
-func encodeHello(h office.Hello) *controllerv1.Hello {
+func encodeHello(h active.Hello) *controllerv1.Hello {
 	return &controllerv1.Hello{
 		Node: h.Node, Incarnation: h.Incarnation, Rack: h.Rack, Peer: h.Peer, Listeners: mapAll(h.Listeners, encodeEndpoint),
 		PolicyDeltas: true, // a controller of v0.0.10 sends the whole policy otherwise
 	}
 }
 
-func decodeHello(m *controllerv1.Hello) office.Hello {
-	return office.Hello{
+func decodeHello(m *controllerv1.Hello) active.Hello {
+	return active.Hello{
 		Node: m.GetNode(), Incarnation: m.GetIncarnation(), Rack: m.GetRack(), Peer: m.GetPeer(),
 		Listeners: mapAll(m.GetListeners(), decodeEndpoint),
 	}

@@ -9,9 +9,9 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // led holds a broker's leaderships as both sides of the session know them.
@@ -32,7 +32,7 @@ func unmoved(key assignment.Key) assignment.Location {
 }
 
 // encode writes a report as the difference to the last one, and remembers it.
-func (known led) encode(r office.Report) *controllerv1.Report {
+func (known led) encode(r active.Report) *controllerv1.Report {
 	m := &controllerv1.Report{
 		Applied: encodeVersion(r.Applied), Reached: r.Reached, Stalled: r.Stalled, Draining: r.Draining, Volumes: r.Volumes,
 		HeartbeatAgeMs: uint32(min(max(r.HeartbeatAge.Milliseconds(), 0), math.MaxUint32)),
@@ -85,15 +85,15 @@ func appendLed(rows []*controllerv1.Led, key assignment.Key) []*controllerv1.Led
 // reports assembles full reports from the differences that a broker sends.
 type reports struct {
 	known led
-	all   []office.Led // known, as a list
-	load  *office.Load
+	all   []active.Led // known, as a list
+	load  *active.Load
 }
 
-func (r *reports) decode(m *controllerv1.Report) (office.Report, error) {
+func (r *reports) decode(m *controllerv1.Report) (active.Report, error) {
 	for _, row := range m.GetLost() {
 		topic, err := decodeLedTopic(row)
 		if err != nil {
-			return office.Report{}, err
+			return active.Report{}, err
 		}
 		for _, partition := range row.GetPartitions() {
 			delete(r.known, assignment.Key{Topic: topic, Partition: partition})
@@ -102,10 +102,10 @@ func (r *reports) decode(m *controllerv1.Report) (office.Report, error) {
 	for _, row := range m.GetLed() {
 		topic, err := decodeLedTopic(row)
 		if err != nil {
-			return office.Report{}, err
+			return active.Report{}, err
 		}
 		if len(row.GetPartitions()) != len(row.GetEpochs()) {
-			return office.Report{}, fmt.Errorf("%w: %d partitions, %d epochs", errMessage, len(row.GetPartitions()), len(row.GetEpochs()))
+			return active.Report{}, fmt.Errorf("%w: %d partitions, %d epochs", errMessage, len(row.GetPartitions()), len(row.GetEpochs()))
 		}
 		for i, partition := range row.GetPartitions() {
 			key := assignment.Key{Topic: topic, Partition: partition}
@@ -115,7 +115,7 @@ func (r *reports) decode(m *controllerv1.Report) (office.Report, error) {
 			key := assignment.Key{Topic: topic, Partition: location.GetPartition()}
 			l, found := r.known[key]
 			if !found {
-				return office.Report{}, fmt.Errorf("%w: partition %d is reported with a volume, but not as led", errMessage, key.Partition)
+				return active.Report{}, fmt.Errorf("%w: partition %d is reported with a volume, but not as led", errMessage, key.Partition)
 			}
 			l.location = assignment.Location{Volume: location.GetVolume(), Copy: location.GetCopy()}
 			r.known[key] = l
@@ -126,13 +126,13 @@ func (r *reports) decode(m *controllerv1.Report) (office.Report, error) {
 	}
 	sizes, err := decodeSizes(m.GetSizes())
 	if err != nil {
-		return office.Report{}, err
+		return active.Report{}, err
 	}
 	r.load, err = decodeLoad(m.GetLoad(), r.load)
 	if err != nil {
-		return office.Report{}, err
+		return active.Report{}, err
 	}
-	return office.Report{
+	return active.Report{
 		Applied: decodeVersion(m.GetApplied()), Reached: m.GetReached(), Stalled: m.GetStalled(), Draining: m.GetDraining(),
 		Volumes: m.GetVolumes(), HeartbeatAge: time.Duration(m.GetHeartbeatAgeMs()) * time.Millisecond,
 		RoundTrip: time.Duration(m.GetRoundTripNs()),
@@ -146,7 +146,7 @@ func (r *reports) decode(m *controllerv1.Report) (office.Report, error) {
 func (r *reports) list() {
 	r.all = r.all[:0]
 	for key, l := range r.known {
-		r.all = append(r.all, office.Led{Key: key, Epoch: l.epoch, Location: l.location})
+		r.all = append(r.all, active.Led{Key: key, Epoch: l.epoch, Location: l.location})
 	}
 }
 

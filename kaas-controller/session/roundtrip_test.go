@@ -5,9 +5,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // The round trip is the time of both ways, without the interval between two messages.
@@ -33,7 +33,7 @@ func TestRoundTrip(t *testing.T) {
 		start(t, b.Run)
 		expect(0, true)
 
-		delay(30*time.Millisecond, func() { b.say(office.Report{}) })
+		delay(30*time.Millisecond, func() { b.say(active.Report{}) })
 		time.Sleep(500 * time.Millisecond)
 		delay(12*time.Millisecond, func() { c.edit(func(d *assignment.Draft) { d.Put(topic("orders", 1)) }) })
 		expect(42*time.Millisecond, true)

@@ -11,9 +11,9 @@ import (
 	"github.com/google/uuid"
 	"github.com/rs/zerolog"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-controller/trust"
 )
@@ -21,11 +21,11 @@ import (
 // maxRequest bounds a request. A report of 500,000 partitions takes a third of it.
 const maxRequest = 16 << 20
 
-// ActiveController decides for the cluster, as *office.Controller does.
+// ActiveController decides for the cluster, as *active.Controller does.
 type ActiveController interface {
-	Join(hello office.Hello) (office.Member, error)
+	Join(hello active.Hello) (active.Member, error)
 	Confirm(ctx context.Context, node int32, incarnation int64) (assignment.Version, error)
-	Moves(key assignment.Key) []office.Move
+	Moves(key assignment.Key) []active.Move
 }
 
 // Controller identifies the active controller, as far as a broker knows.
@@ -43,7 +43,7 @@ type ServerOptions struct {
 	Controller func() (Controller, bool)     // false: none is known
 	IsActive   func() bool                   // this broker is the controller, perhaps before Open
 	Session    func() *Client                // for forwarding calls to the controller
-	Usage      func() *office.Usage          // the newest, for the sessions; nil while it is unknown
+	Usage      func() *active.Usage          // the newest, for the sessions; nil while it is unknown
 	Logger     zerolog.Logger
 }
 
@@ -144,9 +144,9 @@ func (s *Server) present() (*activeState, error) {
 		return s.active, nil
 	}
 	if c, known := s.options.Controller(); known && c.Address != "" {
-		return nil, encodeError(fmt.Errorf("%w; ask node %d at %s", office.ErrEnded, c.Node, c.Address))
+		return nil, encodeError(fmt.Errorf("%w; ask node %d at %s", active.ErrEnded, c.Node, c.Address))
 	}
-	return nil, encodeError(office.ErrEnded)
+	return nil, encodeError(active.ErrEnded)
 }
 
 // awaitOpen waits for Open while this broker is elected and still reads the assignment, for a second

@@ -14,10 +14,10 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/session"
 )
 
@@ -31,7 +31,7 @@ func TestSessionBegins(t *testing.T) {
 			d.SetSlots([]assignment.Partition{{Assigned: 7, Leader: assignment.NoBroker, Epoch: 4}})
 		})
 		b := newBroker(t, network, c)
-		b.say(office.Report{Reached: true, Led: []office.Led{{Key: office.Slot(0), Epoch: 4}}})
+		b.say(active.Report{Reached: true, Led: []active.Led{{Key: active.Slot(0), Epoch: 4}}})
 		if b.InSession() {
 			t.Error("in session before it runs")
 		}
@@ -111,11 +111,11 @@ func TestReportsArriveWhole(t *testing.T) {
 		synctest.Wait()
 		topics := []uuid.UUID{uuid.Nil, topic("a", 0).ID, topic("b", 0).ID}
 		for range 200 {
-			var all []office.Led
+			var all []active.Led
 			for _, id := range topics {
 				for partition := range int32(4) {
 					if random.IntN(3) > 0 {
-						l := office.Led{Key: assignment.Key{Topic: id, Partition: partition}, Epoch: random.Int32N(3)}
+						l := active.Led{Key: assignment.Key{Topic: id, Partition: partition}, Epoch: random.Int32N(3)}
 						if id != uuid.Nil {
 							l.Location = assignment.Location{Volume: []string{assignment.DefaultVolume, "bulk"}[random.IntN(2)], Copy: random.Int32N(2)}
 						}
@@ -123,11 +123,11 @@ func TestReportsArriveWhole(t *testing.T) {
 					}
 				}
 			}
-			b.say(office.Report{Led: all, Draining: true, Applied: assignment.Version{Epoch: 1, Generation: 2}})
+			b.say(active.Report{Led: all, Draining: true, Applied: assignment.Version{Epoch: 1, Generation: 2}})
 			synctest.Wait() // at once: no time passes
 			said := c.joined()[0].said()
 			last := said[len(said)-1]
-			if len(last.Led) != len(all) || slices.ContainsFunc(all, func(l office.Led) bool { return !slices.Contains(last.Led, l) }) {
+			if len(last.Led) != len(all) || slices.ContainsFunc(all, func(l active.Led) bool { return !slices.Contains(last.Led, l) }) {
 				t.Fatalf("seed %d: said %v, heard %v", seed, all, last.Led)
 			}
 			if !last.Draining || last.Applied != (assignment.Version{Epoch: 1, Generation: 2}) {
@@ -233,7 +233,7 @@ func TestActiveControllerEndsSessions(t *testing.T) {
 		b := newBroker(t, network, c)
 		start(t, b.Run)
 		synctest.Wait()
-		c.set(func() { c.refuse = office.ErrEnded })
+		c.set(func() { c.refuse = active.ErrEnded })
 		synctest.Wait()
 		if b.InSession() {
 			t.Error("in session with a controller that has ended")
@@ -257,11 +257,11 @@ func TestReplacedBrokerEnds(t *testing.T) {
 		ended := make(chan error, 1)
 		go func() { ended <- b.Run(t.Context()) }()
 		synctest.Wait()
-		c.set(func() { c.refuse = office.ErrReplaced })
-		if err := <-ended; !errors.Is(err, office.ErrReplaced) {
+		c.set(func() { c.refuse = active.ErrReplaced })
+		if err := <-ended; !errors.Is(err, active.ErrReplaced) {
 			t.Errorf("in session: %v", err)
 		}
-		if err := newBroker(t, network, c).Run(t.Context()); !errors.Is(err, office.ErrReplaced) {
+		if err := newBroker(t, network, c).Run(t.Context()); !errors.Is(err, active.ErrReplaced) {
 			t.Errorf("at its start: %v", err)
 		}
 	})
@@ -347,9 +347,9 @@ func TestUnknownTopics(t *testing.T) {
 			t.Errorf("%d checks of the claim", c.checks)
 		}
 		c.mu.Lock()
-		c.refuse = office.ErrNotJoined // and the session is still there
+		c.refuse = active.ErrNotJoined // and the session is still there
 		c.mu.Unlock()
-		if _, found, err := b.Topic(t.Context(), orders.ID); !errors.Is(err, office.ErrNotJoined) || found {
+		if _, found, err := b.Topic(t.Context(), orders.ID); !errors.Is(err, active.ErrNotJoined) || found {
 			t.Errorf("without a check: %v, %v", found, err)
 		}
 	})
@@ -364,7 +364,7 @@ func TestControllerJoinsItself(t *testing.T) {
 		b := newBroker(t, network, c)
 		b.options.Server = c.server
 		b.Client = session.NewClient(b.options)
-		b.say(office.Report{Led: []office.Led{{Key: office.Slot(1), Epoch: 2}}})
+		b.say(active.Report{Led: []active.Led{{Key: active.Slot(1), Epoch: 2}}})
 		stop := start(t, b.Run)
 		synctest.Wait()
 		c.edit(func(d *assignment.Draft) { d.Put(topic("orders", 1)) })
@@ -414,7 +414,7 @@ func noise(size int) string {
 	return string(text)
 }
 
-var _ session.ActiveController = (*office.Controller)(nil)
+var _ session.ActiveController = (*active.Controller)(nil)
 
 // It answers pings and sends reports, but reads nothing.
 func TestWhoNeverReadsIsLeft(t *testing.T) {

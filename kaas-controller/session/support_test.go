@@ -12,9 +12,9 @@ import (
 	"github.com/google/uuid"
 	"github.com/rs/zerolog"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-controller/session"
 )
@@ -72,7 +72,7 @@ func (c *controller) edit(edit func(*assignment.Draft)) {
 	c.set(func() { c.current = c.current.Edit(edit) })
 }
 
-func (c *controller) Join(h office.Hello) (office.Member, error) {
+func (c *controller) Join(h active.Hello) (active.Member, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.refuse != nil {
@@ -90,8 +90,8 @@ func (c *controller) Confirm(context.Context, int32, int64) (assignment.Version,
 	return c.current.Version, c.refuse
 }
 
-func (c *controller) Moves(key assignment.Key) []office.Move {
-	return []office.Move{{Time: time.Unix(1, 0), From: 1, To: 0, Reason: fmt.Sprintf("partition %d was tired", key.Partition)}}
+func (c *controller) Moves(key assignment.Key) []active.Move {
+	return []active.Move{{Time: time.Unix(1, 0), From: 1, To: 0, Reason: fmt.Sprintf("partition %d was tired", key.Partition)}}
 }
 
 // joined returns the sessions so far.
@@ -103,14 +103,14 @@ func (c *controller) joined() []*member {
 
 type member struct {
 	controller *controller
-	hello      office.Hello
+	hello      active.Hello
 
 	// Guarded by the controller's lock.
-	reports []office.Report
+	reports []active.Report
 	left    []bool // the arguments of Leave
 }
 
-func (m *member) Report(r office.Report) {
+func (m *member) Report(r active.Report) {
 	m.controller.mu.Lock()
 	defer m.controller.mu.Unlock()
 	m.reports = append(m.reports, r)
@@ -141,7 +141,7 @@ func (m *member) Next(ctx context.Context, after assignment.Version) (*assignmen
 	}
 }
 
-func (m *member) said() []office.Report {
+func (m *member) said() []active.Report {
 	m.controller.mu.Lock()
 	defer m.controller.mu.Unlock()
 	return slices.Clone(m.reports)
@@ -205,7 +205,7 @@ type broker struct {
 	controller session.Controller
 	applied    []*assignment.Assignment
 	decided    []*policy.Policy
-	report     office.Report
+	report     active.Report
 	applying   chan struct{} // has an element: Apply waits
 
 	moved, reported chan struct{}
@@ -219,7 +219,7 @@ func newBroker(t *testing.T, network *memnet.Network, c *controller) *broker {
 		moved: make(chan struct{}, 1), reported: make(chan struct{}, 1), applying: make(chan struct{}, 1),
 	}
 	b.options = session.ClientOptions{
-		Hello: office.Hello{
+		Hello: active.Hello{
 			Node: node, Incarnation: 3, Rack: "a", Peer: "10.0.0.7:9094",
 			Listeners: []assignment.Endpoint{{Name: "PLAINTEXT", Host: "seven", Port: 9092}},
 		},
@@ -241,7 +241,7 @@ func newBroker(t *testing.T, network *memnet.Network, c *controller) *broker {
 			defer b.mu.Unlock()
 			b.decided = append(b.decided, p)
 		},
-		Report: func() office.Report {
+		Report: func() active.Report {
 			b.mu.Lock()
 			defer b.mu.Unlock()
 			return b.report
@@ -260,7 +260,7 @@ func (b *broker) seen() []*assignment.Assignment {
 	return slices.Clone(b.applied)
 }
 
-func (b *broker) say(r office.Report) {
+func (b *broker) say(r active.Report) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.report = r

@@ -6,21 +6,21 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // sentSizes are the sizes that a session has sent lately. The zero value is ready to use.
 type sentSizes struct {
-	sizes map[office.Key]office.PartitionSize
+	sizes map[active.Key]active.PartitionSize
 	since time.Time
 }
 
-// encode returns the sizes that have changed. It repeats all of them after office.SizeInterval, by
+// encode returns the sizes that have changed. It repeats all of them after active.SizeInterval, by
 // which the controller tells an idle partition from one whose leader reports no sizes.
-func (s *sentSizes) encode(all []office.PartitionSize) (changed []*controllerv1.PartitionSize) {
-	if time.Since(s.since) >= office.SizeInterval {
-		s.sizes = make(map[office.Key]office.PartitionSize, len(all))
+func (s *sentSizes) encode(all []active.PartitionSize) (changed []*controllerv1.PartitionSize) {
+	if time.Since(s.since) >= active.SizeInterval {
+		s.sizes = make(map[active.Key]active.PartitionSize, len(all))
 		s.since = time.Now()
 	}
 	for _, size := range all {
@@ -32,21 +32,21 @@ func (s *sentSizes) encode(all []office.PartitionSize) (changed []*controllerv1.
 	return changed
 }
 
-func decodeSizes(all []*controllerv1.PartitionSize) (sizes []office.PartitionSize, _ error) {
+func decodeSizes(all []*controllerv1.PartitionSize) (sizes []active.PartitionSize, _ error) {
 	for _, m := range all {
 		topic, err := uuid.FromBytes(m.GetTopic())
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", errMessage, err)
 		}
-		sizes = append(sizes, office.PartitionSize{Key: office.Key{Topic: topic, Partition: m.GetPartition()}, Epoch: m.GetEpoch(), Bytes: m.GetBytes(), Padding: m.GetPadding()})
+		sizes = append(sizes, active.PartitionSize{Key: active.Key{Topic: topic, Partition: m.GetPartition()}, Epoch: m.GetEpoch(), Bytes: m.GetBytes(), Padding: m.GetPadding()})
 	}
 	return sizes, nil
 }
 
 // sentUsage adds the usage to the responses of one session.
 type sentUsage struct {
-	newest func() *office.Usage // may be nil
-	last   *office.Usage
+	newest func() *active.Usage // may be nil
+	last   *active.Usage
 }
 
 // encode is nil if there is nothing to send. A heartbeat repeats the usage, which a broker that was
@@ -60,13 +60,13 @@ func (s *sentUsage) encode(heartbeat bool) *controllerv1.Usage {
 		return nil
 	}
 	s.last = usage
-	return &controllerv1.Usage{Prefixes: mapAll(usage.Prefixes, func(p office.PrefixUsage) *controllerv1.PrefixUsage {
+	return &controllerv1.Usage{Prefixes: mapAll(usage.Prefixes, func(p active.PrefixUsage) *controllerv1.PrefixUsage {
 		return &controllerv1.PrefixUsage{Prefix: p.Prefix, Bytes: p.Bytes, Partial: p.Partial, Padding: p.Padding}
 	})}
 }
 
-func decodeUsage(m *controllerv1.Usage) *office.Usage {
-	return &office.Usage{Prefixes: mapAll(m.GetPrefixes(), func(p *controllerv1.PrefixUsage) office.PrefixUsage {
-		return office.PrefixUsage{Prefix: p.GetPrefix(), Bytes: p.GetBytes(), Partial: p.GetPartial(), Padding: p.GetPadding()}
+func decodeUsage(m *controllerv1.Usage) *active.Usage {
+	return &active.Usage{Prefixes: mapAll(m.GetPrefixes(), func(p *controllerv1.PrefixUsage) active.PrefixUsage {
+		return active.PrefixUsage{Prefix: p.GetPrefix(), Bytes: p.GetBytes(), Partial: p.GetPartial(), Padding: p.GetPadding()}
 	})}
 }

@@ -8,15 +8,15 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 )
 
 func TestOnlyChangedSizesAreSentUntilTheIntervalEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var sent sentSizes
 		topic := uuid.New()
-		sizes := []office.PartitionSize{{Key: office.Key{Topic: topic}}, {Key: office.Key{Topic: topic, Partition: 1}, Epoch: 3, Bytes: 5, Padding: 2}}
-		expect := func(want []office.PartitionSize) {
+		sizes := []active.PartitionSize{{Key: active.Key{Topic: topic}}, {Key: active.Key{Topic: topic, Partition: 1}, Epoch: 3, Bytes: 5, Padding: 2}}
+		expect := func(want []active.PartitionSize) {
 			t.Helper()
 			if got, err := decodeSizes(sent.encode(sizes)); err != nil || !slices.Equal(got, want) {
 				t.Errorf("sent %v, %v; want %v", got, err, want)
@@ -26,7 +26,7 @@ func TestOnlyChangedSizesAreSentUntilTheIntervalEnds(t *testing.T) {
 		expect(nil)
 		sizes[1].Bytes++
 		expect(sizes[1:])
-		time.Sleep(office.SizeInterval)
+		time.Sleep(active.SizeInterval)
 		expect(sizes)
 	})
 }

@@ -10,12 +10,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/election"
 	"github.com/kaas-rs/kaas/kaas-controller/internal/must"
 	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-controller/session"
 	"github.com/kaas-rs/kaas/kaas-controller/trust"
@@ -137,7 +137,7 @@ func TestElectionZeroOptions(t *testing.T) {
 // A broker joins a controller, and is assigned the only partition.
 func TestSessionZeroOptions(t *testing.T) {
 	type options struct {
-		ActiveController office.Options
+		ActiveController active.Options
 		Server           session.ServerOptions
 		Client           session.ClientOptions
 	}
@@ -158,7 +158,7 @@ func TestSessionZeroOptions(t *testing.T) {
 			b := newBroker(t, network, c)
 			b.options.Hello.Peer = "" // nothing dials it
 			o := options{
-				ActiveController: office.Options{Node: 1, Assignments: assignments, DirectoryHeartbeats: func() []office.DirectoryHeartbeat { return nil }, GraceEnd: time.Now().Add(time.Hour)},
+				ActiveController: active.Options{Node: 1, Assignments: assignments, DirectoryHeartbeats: func() []active.DirectoryHeartbeat { return nil }, GraceEnd: time.Now().Add(time.Hour)},
 				Server:           session.ServerOptions{ClusterID: "c", Current: assignments.Current, Controller: b.options.Controller, IsActive: func() bool { return true }},
 				Client:           b.options,
 			}
@@ -170,7 +170,7 @@ func TestSessionZeroOptions(t *testing.T) {
 			operator := controllerv1.NewControllerServiceClient(web, "http://"+c.address())
 			valueOf(operator.DescribeCluster(t.Context(), &controllerv1.DescribeClusterRequest{}))(t)
 
-			active, ended := office.New(o.ActiveController), make(chan error, 1)
+			active, ended := active.New(o.ActiveController), make(chan error, 1)
 			defer c.server.Open(active, assignments.Current, policies.Current)()
 			go func() { ended <- runFor(t, 5*time.Second, active.Run) }()
 			err := errors.Join(runFor(t, 5*time.Second, session.NewClient(o.Client).Run), <-ended)

@@ -8,8 +8,8 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // singleController is api.ActiveController for a single broker, which leads everything already.
@@ -18,33 +18,33 @@ type singleController struct {
 	follower *catalog.Follower
 }
 
-func (o singleController) Quorum() (office.Quorum, error) {
+func (o singleController) Quorum() (active.Quorum, error) {
 	applied := o.follower.Applied()
-	return office.Quorum{
+	return active.Quorum{
 		Leader: o.node, Decided: applied,
-		Followers: []office.Follower{{Node: o.node, Applied: applied, Heard: time.Now()}},
+		Followers: []active.Follower{{Node: o.node, Applied: applied, Heard: time.Now()}},
 	}, nil
 }
 
 func (singleController) Assign(context.Context, map[assignment.Key]int32) error { return nil }
 
-func (singleController) Remove(context.Context, int32) error { return office.ErrNeeded }
+func (singleController) Remove(context.Context, int32) error { return active.ErrNeeded }
 
-// memberController is api.ActiveController for a member. It holds the office.Controller of the current term.
+// memberController is api.ActiveController for a member. It holds the active.Controller of the current term.
 type memberController struct {
 	current atomic.Pointer[termController] // nil while another broker is the controller
 }
 
 type termController struct {
-	*office.Controller
+	*active.Controller
 
 	assignments *assignment.Store
 }
 
-func (a *memberController) Quorum() (office.Quorum, error) {
+func (a *memberController) Quorum() (active.Quorum, error) {
 	o := a.current.Load()
 	if o == nil {
-		return office.Quorum{}, metastore.ErrNoController
+		return active.Quorum{}, metastore.ErrNoController
 	}
 	return o.Quorum(), nil
 }

@@ -22,8 +22,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peer"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
@@ -53,7 +53,7 @@ type Options struct {
 	// SuccessorPending is broker.Options.SuccessorPending. May be nil.
 	SuccessorPending func(ctx context.Context, apart time.Duration) bool
 	// Load returns the latest measurement of this broker's load, or nil.
-	Load func() *office.Load
+	Load func() *active.Load
 	// StatusService returns the handler that gives other brokers this one's part of the status page.
 	StatusService func() (path string, handler http.Handler)
 }
@@ -140,11 +140,11 @@ type State interface {
 	// the order of takeovers.
 	Leader(topic *catalog.Topic, partition int32) int32
 	// Moves are the recent leader changes of a partition. Only the active controller knows them.
-	Moves(assignment.Key) []office.Move
+	Moves(assignment.Key) []active.Move
 	// FencingReason is empty unless this broker is the active controller that has fenced the node.
 	FencingReason(node int32) string
 	// Heartbeats is the recent history of each broker. Only the active controller of a cluster has it.
-	Heartbeats() []office.BrokerHistory
+	Heartbeats() []active.BrokerHistory
 	// PolicyAge is how long ago this broker last knew that its ACLs and users were current.
 	PolicyAge() time.Duration
 	// Session describes the session with the active controller, if brokers have one.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/control"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
@@ -44,7 +44,7 @@ func (b *fullVolumeBrokers) Prepare(ctx context.Context, assignments *assignment
 	return b.Brokers.Prepare(ctx, assignments)
 }
 
-func (b *fullVolumeBrokers) Open(assignments *assignment.Store, policies *policy.Store, arrived func([]office.Led)) {
+func (b *fullVolumeBrokers) Open(assignments *assignment.Store, policies *policy.Store, arrived func([]active.Led)) {
 	b.policies = policies
 	b.Brokers.Open(assignments, policies, arrived)
 }

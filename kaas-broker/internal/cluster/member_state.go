@@ -10,8 +10,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/clusterview"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // Why a member is not ready.
@@ -100,7 +100,7 @@ func (m *membership) Leader(topic *catalog.Topic, partition int32) int32 {
 	return m.view.Leader(topic, partition).Leader
 }
 
-func (m *membership) Moves(k assignment.Key) []office.Move {
+func (m *membership) Moves(k assignment.Key) []active.Move {
 	if o := m.active.current.Load(); o != nil {
 		return o.Moves(k)
 	}
@@ -117,7 +117,7 @@ func (m *membership) FencingReason(node int32) string {
 	return ""
 }
 
-func (m *membership) Heartbeats() (all []office.BrokerHistory) {
+func (m *membership) Heartbeats() (all []active.BrokerHistory) {
 	if o := m.active.current.Load(); o != nil {
 		for _, b := range o.Brokers() {
 			if history, known := o.History(b.ID); known {

@@ -18,9 +18,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/delivery"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/placement"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/election"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-controller/trust"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
@@ -50,7 +50,7 @@ func (m *membership) serveTerm(ctx context.Context, elected election.Term) error
 	return term.Run(ctx)
 }
 
-// clusterBrokers is control.Brokers for one term in a cluster. An office.Controller keeps the brokers'
+// clusterBrokers is control.Brokers for one term in a cluster. An active.Controller keeps the brokers'
 // sessions, and assigns the partitions.
 type clusterBrokers struct {
 	self    *membership
@@ -60,7 +60,7 @@ type clusterBrokers struct {
 
 	// Set by Open.
 	assignments      *assignment.Store
-	activeController *office.Controller
+	activeController *active.Controller
 	closeSessions    func()
 }
 
@@ -83,14 +83,14 @@ func (b *clusterBrokers) Prepare(ctx context.Context, assignments *assignment.St
 	return err
 }
 
-func (b *clusterBrokers) Open(assignments *assignment.Store, policies *policy.Store, arrived func([]office.Led)) {
+func (b *clusterBrokers) Open(assignments *assignment.Store, policies *policy.Store, arrived func([]active.Led)) {
 	o := b.self.options
 	var dead []int32
 	if b.elected.Replaced != election.NoNode {
 		dead = []int32{b.elected.Replaced}
 	}
 	b.assignments = assignments
-	b.activeController = office.New(office.Options{
+	b.activeController = active.New(active.Options{
 		Node: o.Config.BrokerID, Assignments: assignments, Check: b.CheckClaim, DirectoryHeartbeats: b.heartbeats, Dead: dead,
 		GraceEnd: b.elected.GraceEnd, Refuses: b.self.peers.refuses, Arrived: arrived,
 		Sizes:   b.self.controller.ReportSizes,
@@ -126,11 +126,11 @@ func (b *clusterBrokers) CheckClaim() error {
 }
 
 // heartbeats are those that all brokers write to the cluster directory.
-func (b *clusterBrokers) heartbeats() []office.DirectoryHeartbeat {
+func (b *clusterBrokers) heartbeats() []active.DirectoryHeartbeat {
 	heartbeats := b.self.election.BrokerHeartbeats()
-	dirHeartbeats := make([]office.DirectoryHeartbeat, len(heartbeats))
+	dirHeartbeats := make([]active.DirectoryHeartbeat, len(heartbeats))
 	for i, l := range heartbeats {
-		dirHeartbeats[i] = office.DirectoryHeartbeat(l)
+		dirHeartbeats[i] = active.DirectoryHeartbeat(l)
 	}
 	return dirHeartbeats
 }
@@ -140,7 +140,7 @@ func (b *clusterBrokers) ConfigureStore(o *metastore.Options) {
 	o.AllApplied = b.activeController.AllApplied
 }
 
-// leaveUnassigned leaves the choice of leaders for new partitions to office.Controller. They keep their
+// leaveUnassigned leaves the choice of leaders for new partitions to active.Controller. They keep their
 // volumes.
 func leaveUnassigned(_ *assignment.Draft, t *assignment.Topic, from int32) {
 	for i := int(from); i < len(t.Partitions); i++ {

@@ -14,9 +14,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/clusterview"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/placement"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/election"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/session"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 )
@@ -72,7 +72,7 @@ func (m *membership) connect() {
 		Logger:  o.Logger,
 	})
 	m.session = session.NewClient(session.ClientOptions{
-		Hello:      office.Hello{Node: node, Incarnation: m.incarnation, Rack: o.Config.Rack, Listeners: o.Advertised.Endpoints(), Peer: m.address},
+		Hello:      active.Hello{Node: node, Incarnation: m.incarnation, Rack: o.Config.Rack, Listeners: o.Advertised.Endpoints(), Peer: m.address},
 		Controller: m.activeController, ControllerChanged: controllerChanged, Reset: m.sessionReset, Server: m.sessions,
 		Apply: m.applyAssignment, Decide: o.Policies.Apply, Usage: o.Limits.Apply,
 		Report: m.reporter.report, ReportChanged: m.reporter.changed,

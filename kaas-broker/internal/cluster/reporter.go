@@ -6,7 +6,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/fitness"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 )
 
 // reporter builds what this broker sends to the controller with each heartbeat.
@@ -19,7 +19,7 @@ type reporter struct {
 	pacer      reportPacer
 }
 
-func (r *reporter) report() office.Report {
+func (r *reporter) report() active.Report {
 	m, o := r.membership, r.membership.options
 	if plane, err := o.DataPlane.Get(); err == nil {
 		r.pacer.wait(plane.Partitions.TakingOver)
@@ -27,7 +27,7 @@ func (r *reporter) report() office.Report {
 	states := o.Stores.Volumes.States()
 	stopping := r.draining.Load()
 	fit, leaving := fitness.Judge(states), stopping || m.hint.inUse()
-	losses := &office.Evidence{
+	losses := &active.Evidence{
 		Paused: m.pauses.Read().Lost, Links: map[int32]time.Duration{}, MountLost: fit.Fault != nil && !leaving,
 		DirectoryUnreadable: leaving && !stopping,
 		Observed:            min(o.Stores.Volumes.Observed(), time.Since(m.started)),
@@ -39,7 +39,7 @@ func (r *reporter) report() office.Report {
 	for _, link := range m.peers.links.Losses() {
 		losses.Links[link.Node] = link.Lost
 	}
-	report := office.Report{
+	report := active.Report{
 		Applied: m.Assignment().Version, Reached: m.reached(), Volumes: fit.Volumes,
 		HeartbeatAge: m.election.HeartbeatAge(), Standby: r.standby(), Probes: fit.Probes, Evidence: losses, Load: o.Load(),
 		Draining: leaving || fit.Fault != nil,

@@ -7,8 +7,8 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/placement"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -68,11 +68,11 @@ func (m *Member) awaitReleases(ctx context.Context, partitions *ownership.Manage
 
 // awaitNewLeaders waits for the takeovers of the released partitions. They need the active
 // controller, which may be this broker.
-func (m *Member) awaitNewLeaders(ctx context.Context, released []office.Led) {
+func (m *Member) awaitNewLeaders(ctx context.Context, released []active.Led) {
 	ctx, cancel := context.WithTimeout(ctx, lastTakeoverTimeout)
 	defer cancel()
 	_ = m.placement.Await(ctx, func(a *assignment.Assignment) bool {
-		return !m.hasSuccessors() || !slices.ContainsFunc(released, func(led office.Led) bool {
+		return !m.hasSuccessors() || !slices.ContainsFunc(released, func(led active.Led) bool {
 			row, exists := placement.Row(a, led.Key)
 			return exists && row.Epoch <= led.Epoch
 		})

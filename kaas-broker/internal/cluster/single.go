@@ -19,7 +19,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peer"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -56,7 +56,7 @@ func (s *Single) ConfigureOwnership(o *ownership.Options) {
 		return
 	}
 	o.CheckAssigned = s.options.Stores.Claim.Check
-	o.Arrived = func(ctx context.Context, led office.Led) error {
+	o.Arrived = func(ctx context.Context, led active.Led) error {
 		return s.governor.controller.Topics().Arrived(ctx, led.Topic, led.Partition, led.Location)
 	}
 	o.Fenced = func(label string, err error) { s.fence(fmt.Errorf("partition %s: %w", label, err)) }

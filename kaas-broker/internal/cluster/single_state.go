@@ -9,8 +9,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // singleState implements State for Single.
@@ -59,11 +59,11 @@ func (s *singleState) Leader(topic *catalog.Topic, partition int32) int32 {
 	return api.NoBroker
 }
 
-func (*singleState) Moves(assignment.Key) []office.Move { return nil }
+func (*singleState) Moves(assignment.Key) []active.Move { return nil }
 
 func (*singleState) FencingReason(int32) string { return "" }
 
-func (*singleState) Heartbeats() []office.BrokerHistory { return nil }
+func (*singleState) Heartbeats() []active.BrokerHistory { return nil }
 
 func (*singleState) PeerClient() *http.Client { return nil }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/mirror"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/delivery"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
@@ -93,7 +93,7 @@ func (b soleBroker) CheckClaim() error { return b.options.Stores.Claim.Check() }
 
 func (soleBroker) Prepare(context.Context, *assignment.Store) error { return nil }
 
-func (soleBroker) Open(*assignment.Store, *policy.Store, func([]office.Led)) {}
+func (soleBroker) Open(*assignment.Store, *policy.Store, func([]active.Led)) {}
 
 func (soleBroker) PeerClient() *http.Client { return nil }
 

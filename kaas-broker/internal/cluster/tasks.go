@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/election"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // ErrSameNode comes with stores.ErrFenced when a later process runs with the same node id.
@@ -47,7 +47,7 @@ func newTaskGroup(ctx context.Context) *taskGroup {
 
 func (g *taskGroup) fail(name string, err error) {
 	g.failOnce.Do(func() {
-		if errors.Is(err, office.ErrReplaced) || errors.Is(err, election.ErrReplaced) {
+		if errors.Is(err, active.ErrReplaced) || errors.Is(err, election.ErrReplaced) {
 			g.failure = fmt.Errorf("%w: %w", stores.ErrFenced, ErrSameNode)
 		} else {
 			g.failure = fmt.Errorf("%s: %w", name, err)

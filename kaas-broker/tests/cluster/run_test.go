@@ -17,7 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/stalls"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 )
 
 const partitions = 6
@@ -167,7 +167,7 @@ func (l *faultRun) play(number int) {
 	l.check(orders, ordersLedger, nil, ordering)
 	admin.judge()
 	// Repeated freezes stay a problem for the whole window.
-	harness.Eventually(l.t, office.EvidenceWindow+waitTimeout, l.cluster.Problems)
+	harness.Eventually(l.t, active.EvidenceWindow+waitTimeout, l.cluster.Problems)
 	for _, topic := range []string{l.records, orders, copies} {
 		admin.delete(topic)
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 )
 
 // firstIterations is the least that brokers take for a password.
@@ -86,7 +86,7 @@ func (u *users) send(target *process) (code int16, err error) {
 		return 0, err
 	}
 	row := response.(*kmsg.AlterUserSCRAMCredentialsResponse).Results[0]
-	if row.ErrorMessage != nil && strings.HasPrefix(*row.ErrorMessage, office.ErrUnconfirmed.Error()) {
+	if row.ErrorMessage != nil && strings.HasPrefix(*row.ErrorMessage, active.ErrUnconfirmed.Error()) {
 		return 0, nil // it is stored, so all brokers must come to show it
 	}
 	return row.ErrorCode, nil

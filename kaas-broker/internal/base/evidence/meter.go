@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -20,10 +20,10 @@ const (
 	// Late is the shortest wait that counts. A CPU limit stops a process for less than that.
 	Late = 100 * time.Millisecond
 	// Tolerated is the loss that is not listed as a problem. The controller tolerates the same.
-	Tolerated = office.EvidenceWindow / 50
+	Tolerated = active.EvidenceWindow / 50
 )
 
-// Meter adds up the losses within office.EvidenceWindow. The zero value is ready to use, also
+// Meter adds up the losses within active.EvidenceWindow. The zero value is ready to use, also
 // concurrently.
 type Meter struct {
 	mu      sync.Mutex
@@ -55,7 +55,7 @@ func (m *Meter) AddWithin(from time.Time, gap time.Duration) {
 }
 
 func (m *Meter) expireLocked(now time.Time) {
-	m.outages = slices.DeleteFunc(m.outages, func(o outage) bool { return now.Sub(o.ended) >= office.EvidenceWindow })
+	m.outages = slices.DeleteFunc(m.outages, func(o outage) bool { return now.Sub(o.ended) >= active.EvidenceWindow })
 }
 
 // Reading is the state of a Meter. It is zero without a loss in the window.
@@ -77,7 +77,7 @@ func (m *Meter) Read() (r Reading) {
 	m.expireLocked(now)
 	var sum, longest, longestOver time.Duration
 	for _, o := range m.outages {
-		lost := o.within(office.EvidenceWindow, now)
+		lost := o.within(active.EvidenceWindow, now)
 		r.Second = max(r.Second, min(longest, lost))
 		if sum, longest = sum+lost, max(longest, lost); !now.Before(o.over) {
 			longestOver = max(longestOver, lost)
@@ -97,14 +97,14 @@ func (o outage) within(span time.Duration, now time.Time) time.Duration {
 	return time.Duration(float64(o.lost) * float64(inside) / float64(length))
 }
 
-// Recent adds the losses of some meters to a steady one, in the form of office.Evidence.Recent.
+// Recent adds the losses of some meters to a steady one, in the form of active.Evidence.Recent.
 func Recent(steady time.Duration, meters ...*Meter) []time.Duration {
-	now, sums := time.Now(), slices.Repeat([]time.Duration{steady}, int(office.EvidenceWindow/office.EvidenceStep))
+	now, sums := time.Now(), slices.Repeat([]time.Duration{steady}, int(active.EvidenceWindow/active.EvidenceStep))
 	for _, m := range meters {
 		m.mu.Lock()
 		for _, o := range m.outages {
 			for i := range sums {
-				sums[i] += o.within(time.Duration(i+1)*office.EvidenceStep, now)
+				sums[i] += o.within(time.Duration(i+1)*active.EvidenceStep, now)
 			}
 		}
 		m.mu.Unlock()
@@ -115,7 +115,7 @@ func Recent(steady time.Duration, meters ...*Meter) []time.Duration {
 // Acute reports whether the loss is a problem, and has grown in the last 50 seconds. Two outages of
 // seconds are one before they move anything: Lost has only the shorter, and probes miss its start.
 func (r Reading) Acute() bool {
-	return (r.Lost >= Tolerated || r.Second >= Tolerated/3) && time.Since(r.Last) < office.EvidenceWindow/6
+	return (r.Lost >= Tolerated || r.Second >= Tolerated/3) && time.Since(r.Last) < active.EvidenceWindow/6
 }
 
 // WatchTimer records the pauses of this process, until ctx ends.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -28,9 +28,9 @@ const (
 type Meter struct {
 	shards [meterShards]struct {
 		mu      sync.Mutex
-		weights map[office.Key]int64 // since the last sample
+		weights map[active.Key]int64 // since the last sample
 	}
-	latest atomic.Pointer[office.Load]
+	latest atomic.Pointer[active.Load]
 }
 
 // Add counts one append, or one fetch that has returned records.
@@ -39,13 +39,13 @@ func (m *Meter) Add(topic uuid.UUID, partition int32, bytes int64) {
 	shard.mu.Lock()
 	defer shard.mu.Unlock()
 	if shard.weights == nil {
-		shard.weights = map[office.Key]int64{}
+		shard.weights = map[active.Key]int64{}
 	}
-	shard.weights[office.Key{Topic: topic, Partition: partition}] += bytes + operationWeight
+	shard.weights[active.Key{Topic: topic, Partition: partition}] += bytes + operationWeight
 }
 
 // Latest returns the last sample, or nil before the first.
-func (m *Meter) Latest() *office.Load { return m.latest.Load() }
+func (m *Meter) Latest() *active.Load { return m.latest.Load() }
 
 // Total returns the broker's load in the last sample, in weighted bytes a second.
 func (m *Meter) Total() int64 {
@@ -55,27 +55,27 @@ func (m *Meter) Total() int64 {
 	return 0
 }
 
-// Run takes a sample every office.LoadInterval until ctx ends.
+// Run takes a sample every active.LoadInterval until ctx ends.
 func (m *Meter) Run(ctx context.Context) error {
-	for last := time.Now(); retry.Sleep(ctx, office.LoadInterval) == nil; last = time.Now() {
+	for last := time.Now(); retry.Sleep(ctx, active.LoadInterval) == nil; last = time.Now() {
 		m.latest.Store(m.sample(time.Since(last)))
 	}
 	return nil
 }
 
-func (m *Meter) sample(elapsed time.Duration) *office.Load {
-	var all []office.PartitionLoad
+func (m *Meter) sample(elapsed time.Duration) *active.Load {
+	var all []active.PartitionLoad
 	var total int64
 	for i := range m.shards {
 		shard := &m.shards[i]
 		shard.mu.Lock()
 		for key, weight := range shard.weights {
 			rate := int64(float64(weight) / elapsed.Seconds())
-			all, total = append(all, office.PartitionLoad{Key: key, Weight: rate}), total+rate
+			all, total = append(all, active.PartitionLoad{Key: key, Weight: rate}), total+rate
 		}
 		clear(shard.weights)
 		shard.mu.Unlock()
 	}
-	slices.SortFunc(all, func(a, b office.PartitionLoad) int { return cmp.Compare(b.Weight, a.Weight) })
-	return &office.Load{Total: total, Heaviest: slices.Clone(all[:min(len(all), maxHeaviest)])}
+	slices.SortFunc(all, func(a, b active.PartitionLoad) int { return cmp.Compare(b.Weight, a.Weight) })
+	return &active.Load{Total: total, Heaviest: slices.Clone(all[:min(len(all), maxHeaviest)])}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/traffic"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 )
 
 func TestMeterListsTheHeaviestPartitions(t *testing.T) {
@@ -20,13 +20,13 @@ func TestMeterListsTheHeaviestPartitions(t *testing.T) {
 				meter.Add(uuid.UUID{1}, partition, int64(partition))
 			}
 		}
-		time.Sleep(office.LoadInterval + time.Second)
+		time.Sleep(active.LoadInterval + time.Second)
 		load := meter.Latest()
-		first := office.PartitionLoad{Key: office.Key{Topic: uuid.UUID{1}, Partition: 199}, Weight: 65536 + 199}
+		first := active.PartitionLoad{Key: active.Key{Topic: uuid.UUID{1}, Partition: 199}, Weight: 65536 + 199}
 		if load.Total != 200*65536+199*100 || len(load.Heaviest) != 128 || load.Heaviest[0] != first || load.Heaviest[127].Partition != 72 {
 			t.Errorf("load: %+v", load)
 		}
-		time.Sleep(office.LoadInterval)
+		time.Sleep(active.LoadInterval)
 		if load := meter.Latest(); load.Total != 0 || len(load.Heaviest) != 0 {
 			t.Errorf("load of an idle broker: %+v", load)
 		}

@@ -7,16 +7,16 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 )
 
 // arrivals queues the partitions that brokers report on a new volume, until the store records them.
 // It has a buffer of one.
-type arrivals chan []office.Led
+type arrivals chan []active.Led
 
 // offer never blocks. It drops reports while earlier ones are being written, because they are
 // repeated until they are recorded.
-func (a arrivals) offer(moved []office.Led) {
+func (a arrivals) offer(moved []active.Led) {
 	select {
 	case a <- moved:
 	default:
@@ -26,7 +26,7 @@ func (a arrivals) offer(moved []office.Led) {
 // record writes until ctx ends.
 func (a arrivals) record(ctx context.Context, store *metastore.Store, log zerolog.Logger) {
 	for {
-		var moved []office.Led
+		var moved []active.Led
 		select {
 		case <-ctx.Done():
 			return

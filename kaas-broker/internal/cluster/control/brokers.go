@@ -6,8 +6,8 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/mirror"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
@@ -23,7 +23,7 @@ type Brokers interface {
 	Prepare(context.Context, *assignment.Store) error
 	// Open lets the brokers join. arrived takes the partitions that they report on a new volume, and
 	// does not block. Close undoes it.
-	Open(assignments *assignment.Store, policies *policy.Store, arrived func([]office.Led))
+	Open(assignments *assignment.Store, policies *policy.Store, arrived func([]active.Led))
 	// ConfigureStore adds what the topic store has to ask of the brokers.
 	ConfigureStore(*metastore.Options)
 	// Mirrors is how mirrors reach the leaders and the group coordinators.
@@ -35,7 +35,7 @@ type Brokers interface {
 	Close()
 
 	// Propagated waits some seconds for all brokers to apply a version of the assignment, and the
-	// policy that it names. The error wraps office.ErrUnconfirmed.
+	// policy that it names. The error wraps active.ErrUnconfirmed.
 	Propagated(context.Context, assignment.Version) error
 	// PeerClient reaches the other brokers. It is nil for a single broker, and until the keys are read.
 	PeerClient() *http.Client

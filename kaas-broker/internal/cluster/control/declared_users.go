@@ -14,8 +14,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth/scram"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/audit"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/manifest"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
@@ -110,7 +110,7 @@ func (u *DeclaredUsers) change(ctx context.Context, edit func(next *policy.Polic
 	_, err := u.term.changePolicy(ctx, edit)
 	// The change is in effect, and awaitConfirmed waits for the brokers. If a restart loses a
 	// change that is not stored, the platform declares it again.
-	if errors.Is(err, office.ErrUnconfirmed) || errors.Is(err, policy.ErrNotStored) {
+	if errors.Is(err, active.ErrUnconfirmed) || errors.Is(err, policy.ErrNotStored) {
 		return nil
 	}
 	return err

@@ -179,7 +179,7 @@ func (t *Term) maintainJournals(ctx context.Context) {
 }
 
 // changePolicy makes an edit durable, and waits for the brokers to apply it. With
-// office.ErrUnconfirmed the edit is durable all the same. It may run more than once.
+// active.ErrUnconfirmed the edit is durable all the same. It may run more than once.
 func (t *Term) changePolicy(ctx context.Context, edit func(next *policy.Policy) error) (*policy.Policy, error) {
 	changed, err := t.policies.ChangeBatched(ctx, edit)
 	if err != nil {

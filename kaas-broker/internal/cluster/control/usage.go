@@ -8,12 +8,12 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // LedSizes returns the sizes of this broker's partitions that count against a byte limit.
-func (o *Options) LedSizes() (sizes []office.PartitionSize) {
+func (o *Options) LedSizes() (sizes []active.PartitionSize) {
 	counts := o.Limits.Counts()
 	plane, err := o.DataPlane.Get()
 	if counts == nil || err != nil {
@@ -22,8 +22,8 @@ func (o *Options) LedSizes() (sizes []office.PartitionSize) {
 	for _, led := range plane.Partitions.Leading() {
 		if counts(led.Topic) {
 			size := usage.SizeOf(led.Partition.Size(), led.Partition.RolledSegmentSizes())
-			sizes = append(sizes, office.PartitionSize{
-				Key:   office.Key{Topic: led.TopicID, Partition: led.Index},
+			sizes = append(sizes, active.PartitionSize{
+				Key:   active.Key{Topic: led.TopicID, Partition: led.Index},
 				Epoch: int32(led.Partition.Epoch()), Bytes: size.Bytes, Padding: size.Padding,
 			})
 		}
@@ -32,14 +32,14 @@ func (o *Options) LedSizes() (sizes []office.PartitionSize) {
 }
 
 // ReportSizes passes a leader's sizes to the current term.
-func (c *Controller) ReportSizes(sizes []office.PartitionSize) {
+func (c *Controller) ReportSizes(sizes []active.PartitionSize) {
 	if table := c.usage.Load(); table != nil {
 		table.Report(sizes)
 	}
 }
 
 // Usage is that of the current term, or nil.
-func (c *Controller) Usage() *office.Usage {
+func (c *Controller) Usage() *active.Usage {
 	if table := c.usage.Load(); table != nil {
 		return table.Usage()
 	}

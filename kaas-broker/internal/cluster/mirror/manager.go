@@ -17,8 +17,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/progress"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/mirror/source"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
@@ -149,7 +149,7 @@ func (g *Manager) Statuses() []adminapi.MirrorStatus {
 // changePolicy does not fail for a broker that is late: it gets the policy with the next
 // assignment.
 func (o *Options) changePolicy(ctx context.Context, edit func(next *policy.Policy) error) error {
-	if _, err := o.ChangePolicy(ctx, edit); !errors.Is(err, office.ErrUnconfirmed) {
+	if _, err := o.ChangePolicy(ctx, edit); !errors.Is(err, active.ErrUnconfirmed) {
 		return err
 	}
 	return nil

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 const (
@@ -57,7 +57,7 @@ type errorStreak struct {
 }
 
 // ongoing spans the first backoffs of a partition's takeover.
-func (s *errorStreak) ongoing() bool { return s.open || time.Since(s.last) < office.ProbeInterval }
+func (s *errorStreak) ongoing() bool { return s.open || time.Since(s.last) < active.ProbeInterval }
 
 func (s *errorStreak) failing() bool { return s.confirmed && s.ongoing() }
 
@@ -66,7 +66,7 @@ type Check struct {
 	// Offline is why the volume could not be opened by its path, Mount is the error of opening a file
 	// that always exists, and Write is that of the write. The first error ends a round.
 	Offline, Mount, Write error
-	// Sampled is set about once in each office.ProbeInterval. Latency is then that of the write, or 0
+	// Sampled is set about once in each active.ProbeInterval. Latency is then that of the write, or 0
 	// without one, and Sync is the mean time of the partitions' syncs since the last sample.
 	Sampled       bool
 	Latency, Sync time.Duration
@@ -142,7 +142,7 @@ func (h *History) addErrorLocked(err error, partition *assignment.Key) {
 	from, gap := time.Now().Add(-evidence.Round), 2*evidence.Round
 	blind := partition != nil && !s.probed // the probe succeeds, so only takeovers show the fault
 	if blind {
-		gap = 2 * office.ProbeInterval
+		gap = 2 * active.ProbeInterval
 	}
 	if s.open || blind && !s.last.IsZero() {
 		from = s.last
@@ -157,7 +157,7 @@ func (h *History) addErrorLocked(err error, partition *assignment.Key) {
 
 // deadLocked lasts as long as the streak of errors, so a mount that is back does not count as failing.
 func (h *History) deadLocked() bool {
-	return !h.lost.IsZero() && !h.deadAt.Before(h.lost) || time.Since(h.deadAt) < office.ProbeInterval
+	return !h.lost.IsZero() && !h.deadAt.Before(h.lost) || time.Since(h.deadAt) < active.ProbeInterval
 }
 
 // Suspect reports whether a recent fault calls for a write in each round, which measures its share of
@@ -185,7 +185,7 @@ func (h *History) Describe(name string, role Role, offline error) Volume {
 		v.State = Dead
 		v.Cause = cmp.Or(offline, h.deadBy)
 		if role == Other && !v.Recurs {
-			v.Probe = office.Probe{} // only this volume's partitions should leave
+			v.Probe = active.Probe{} // only this volume's partitions should leave
 		}
 	case v.Probe.Failing:
 		v.State, v.Cause = Failing, h.streak.err
@@ -202,22 +202,22 @@ func (h *History) Describe(name string, role Role, offline error) Volume {
 }
 
 func (h *History) hangsLocked() bool {
-	return h.waited > max(office.ProbeInterval, 4*h.writes.median())
+	return h.waited > max(active.ProbeInterval, 4*h.writes.median())
 }
 
 // steadyLoss is that of a slow volume, which loses the time of a write in each probe interval.
 func steadyLoss(latency time.Duration) time.Duration {
-	return time.Duration(float64(latency) * office.EvidenceWindow.Seconds() / office.ProbeInterval.Seconds())
+	return time.Duration(float64(latency) * active.EvidenceWindow.Seconds() / active.ProbeInterval.Seconds())
 }
 
-func (h *History) probeLocked(name string, waits, errs evidence.Reading) office.Probe {
+func (h *History) probeLocked(name string, waits, errs evidence.Reading) active.Probe {
 	latency := h.writes.median()
 	net, outages := h.netWrites.median(), min(waits.Lost, h.netWaits.Read().Lost)+errs.Lost
 	lost := outages + steadyLoss(net)
 	if net < evidence.Late { // a CPU limit can cause that, so it must not tip the balance
 		lost = max(outages, steadyLoss(net))
 	}
-	p := office.Probe{Volume: name, Lost: min(lost, office.EvidenceWindow)}
+	p := active.Probe{Volume: name, Lost: min(lost, active.EvidenceWindow)}
 	if h.hangsLocked() {
 		p.Latency = h.waited
 	}

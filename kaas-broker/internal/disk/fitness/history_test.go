@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/fitness"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 )
 
 // write plays a sampled write.
-func write(h *fitness.History, took time.Duration, err error) office.Probe {
+func write(h *fitness.History, took time.Duration, err error) active.Probe {
 	time.Sleep(took)
 	c := fitness.Check{Write: err, Sampled: true}
 	if err == nil {
@@ -56,7 +56,7 @@ func TestFullVolumeIsNeitherFailingNorHealthy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var h fitness.History
 		write(&h, time.Millisecond, nil)
-		if p := write(&h, time.Millisecond, syscall.ENOSPC); p != (office.Probe{Volume: "v"}) {
+		if p := write(&h, time.Millisecond, syscall.ENOSPC); p != (active.Probe{Volume: "v"}) {
 			t.Errorf("%+v", p)
 		}
 	})
@@ -91,7 +91,7 @@ func TestLatencyOfAThrottledProbeDoesNotAddToItsWaits(t *testing.T) {
 	for latency, adds := range map[time.Duration]bool{90 * time.Millisecond: false, 110 * time.Millisecond: true} {
 		synctest.Test(t, func(t *testing.T) {
 			var h fitness.History
-			var steady office.Probe
+			var steady active.Probe
 			for range 7 {
 				steady = write(&h, latency, nil)
 			}

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 )
 
 // State is the condition of a volume on this broker. Of two that apply, the higher one counts.
@@ -80,8 +80,8 @@ type Volume struct {
 	// Recurs is set if it has lost too much time even without its longest outage.
 	Recurs bool
 	// Probe is empty if the active controller should not compare the volume.
-	Probe office.Probe
-	// Recent is its entry in office.Evidence.Recent.
+	Probe active.Probe
+	// Recent is its entry in active.Evidence.Recent.
 	Recent []time.Duration
 	// Unwritable is set while writes fail or hang. State also reflects the last five minutes.
 	Unwritable bool
@@ -93,7 +93,7 @@ type Fitness struct {
 	Fault error
 	// Volumes are those of the role Other whose partitions it may lead, in order.
 	Volumes   []string
-	Probes    []office.Probe
+	Probes    []active.Probe
 	Rank      Rank
 	Cause     error // of the Rank; nil while it is Fit
 	Successor bool

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/fitness"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // Fitness says what this broker may do. It makes no file call.
@@ -33,7 +33,7 @@ func (p *Pool) States() []fitness.Volume {
 			v.State, v.Cause = fitness.Full, volume.FullError()
 		}
 		if err := p.Refusal(v.Name); err != nil {
-			v.State, v.Cause, v.Probe = fitness.Refused, err, office.Probe{}
+			v.State, v.Cause, v.Probe = fitness.Refused, err, active.Probe{}
 		}
 		all = append(all, v)
 	}

@@ -26,7 +26,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-auth/scram"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/adminauth"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
@@ -151,7 +151,7 @@ func (h *Handlers) alterCredentials(ctx context.Context, changes []credentialCha
 		}
 		return nil
 	})
-	if err != nil && !errors.Is(err, office.ErrUnconfirmed) {
+	if err != nil && !errors.Is(err, active.ErrUnconfirmed) {
 		return nil, err
 	}
 	return found, err

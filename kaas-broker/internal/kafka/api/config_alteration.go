@@ -14,7 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/brokerconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
@@ -145,7 +145,7 @@ func (h *Handlers) alterSettings(ctx context.Context, all []*alteration, validat
 	defer end()
 	// Like those of topics, settings are answered once they are durable: they revoke no access.
 	defer worktime.Pause(ctx)()
-	if _, err := h.Policies.Change(ctx, edit); err != nil && !errors.Is(err, errNothingNew) && !errors.Is(err, office.ErrUnconfirmed) {
+	if _, err := h.Policies.Change(ctx, edit); err != nil && !errors.Is(err, errNothingNew) && !errors.Is(err, active.ErrUnconfirmed) {
 		for _, a := range planned {
 			if a.err == nil {
 				a.err = err

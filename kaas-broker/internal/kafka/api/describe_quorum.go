@@ -20,7 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
@@ -37,7 +37,7 @@ func (h *Handlers) describeQuorum(ctx context.Context, r *protocol.Request, requ
 	h.answerSnapshotQuery(ctx, &request.UnknownTags, &response.UnknownTags)
 	asksOnlyForIt := len(request.Topics) == 1 && request.Topics[0].Topic == metadataTopic &&
 		len(request.Topics[0].Partitions) == 1 && request.Topics[0].Partitions[0].Partition == 0
-	var quorum office.Quorum
+	var quorum active.Quorum
 	if asksOnlyForIt {
 		var err error
 		if quorum, err = h.ActiveController.Quorum(); err != nil {
@@ -64,7 +64,7 @@ func (h *Handlers) describeQuorum(ctx context.Context, r *protocol.Request, requ
 	return response, nil
 }
 
-func describeFollowers(row *kmsg.DescribeQuorumResponseTopicPartition, quorum office.Quorum) {
+func describeFollowers(row *kmsg.DescribeQuorumResponseTopicPartition, quorum active.Quorum) {
 	row.LeaderID, row.LeaderEpoch, row.HighWatermark = quorum.Leader, quorum.Decided.Epoch, quorum.Decided.Generation
 	for _, follower := range quorum.Followers {
 		voter := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState()
@@ -81,7 +81,7 @@ func describeFollowers(row *kmsg.DescribeQuorumResponseTopicPartition, quorum of
 }
 
 // quorumNodes lists the endpoints of the voters that have the listener.
-func (h *Handlers) quorumNodes(quorum office.Quorum, listener string) []kmsg.DescribeQuorumResponseNode {
+func (h *Handlers) quorumNodes(quorum active.Quorum, listener string) []kmsg.DescribeQuorumResponseNode {
 	var nodes []kmsg.DescribeQuorumResponseNode
 	for _, follower := range quorum.Followers {
 		if at, reached := h.endpointOf(follower.Node, listener); reached {

@@ -17,8 +17,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
@@ -96,8 +96,8 @@ var codes = [...]struct {
 	{policy.ErrTooLarge, kerr.PolicyViolation},
 	{scram.ErrMechanism, kerr.UnsupportedSaslMechanism},
 	{scram.ErrUnacceptable, kerr.UnacceptableCredential},
-	{office.ErrUnconfirmed, kerr.RequestTimedOut},
-	{office.ErrEnded, kerr.NotController},
+	{active.ErrUnconfirmed, kerr.RequestTimedOut},
+	{active.ErrEnded, kerr.NotController},
 	{assignment.ErrUncertain, kerr.RequestTimedOut},
 	{assignment.ErrEnded, kerr.KafkaStorageError},
 	{catalog.ErrInvalidName, kerr.InvalidTopicException},

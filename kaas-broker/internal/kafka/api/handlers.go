@@ -76,7 +76,7 @@ type Policies interface {
 	// Change runs edit on a copy and returns when the result is durable. An error of edit is
 	// returned as it is and changes nothing; edit must not keep the copy, and may run again. Only
 	// the active controller can do it: the APIs that call Change are forwarded to it.
-	// office.ErrUnconfirmed: the result is durable, but some broker may not have applied it yet.
+	// active.ErrUnconfirmed: the result is durable, but some broker may not have applied it yet.
 	Change(ctx context.Context, edit func(next *policy.Policy) error) (*policy.Policy, error)
 }
 

@@ -10,9 +10,9 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // answerRepair serves the tagged field of `kaas repair-partition`, if an authorized request has one.
@@ -35,7 +35,7 @@ func (h *Handlers) answerRepair(ctx context.Context, request *kmsg.ElectLeadersR
 }
 
 func (h *Handlers) repair(ctx context.Context, r adminapi.RepairRequest) (adminapi.RepairReport, error) {
-	k := office.Slot(r.Partition)
+	k := active.Slot(r.Partition)
 	if r.Topic != declare.CoordinatorTopic {
 		topic, err := findPartition(h.Catalog.Snapshot(), strings.TrimPrefix(r.Topic, adminapi.RepairTopicPrefix), r.Partition)
 		if err != nil {

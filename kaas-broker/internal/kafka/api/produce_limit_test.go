@@ -13,8 +13,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // teamLimits gives each name up to its first dot a limit of 1000 bytes.
@@ -28,7 +28,7 @@ func teamLimits() *usage.Limits {
 func TestFullTeamKeepsTheOrderOfBatches(t *testing.T) {
 	limits := teamLimits()
 	use := func(bytes int64) {
-		limits.Apply(&office.Usage{Prefixes: []office.PrefixUsage{{Prefix: "shop.", Bytes: bytes}}})
+		limits.Apply(&active.Usage{Prefixes: []active.PrefixUsage{{Prefix: "shop.", Bytes: bytes}}})
 	}
 	b := newBench(t, func(s *setup) { s.limits = limits })
 	b.topic("shop.t", 1)
@@ -55,9 +55,9 @@ func TestFullTeamKeepsTheOrderOfBatches(t *testing.T) {
 func BenchmarkLimitCheck(b *testing.B) {
 	for _, full := range []int{0, 1, 200} {
 		b.Run(fmt.Sprintf("%d of 201 teams full", full), func(b *testing.B) {
-			limits, used := teamLimits(), &office.Usage{}
+			limits, used := teamLimits(), &active.Usage{}
 			for i := range 201 {
-				used.Prefixes = append(used.Prefixes, office.PrefixUsage{Prefix: fmt.Sprintf("team%03d.", i), Bytes: int64(1000 + full - i - 1)})
+				used.Prefixes = append(used.Prefixes, active.PrefixUsage{Prefix: fmt.Sprintf("team%03d.", i), Bytes: int64(1000 + full - i - 1)})
 			}
 			limits.Apply(used)
 			const name, round = "team200.orders", 200

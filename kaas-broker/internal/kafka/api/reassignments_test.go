@@ -12,19 +12,19 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // desk is a controller that writes down what it is asked for.
 type desk struct {
-	quorum   office.Quorum
+	quorum   active.Quorum
 	assigned map[assignment.Key]int32
 	removed  []int32
 	err      error
 }
 
-func (d *desk) Quorum() (office.Quorum, error) { return d.quorum, d.err }
+func (d *desk) Quorum() (active.Quorum, error) { return d.quorum, d.err }
 
 func (d *desk) Assign(_ context.Context, leaders map[assignment.Key]int32) error {
 	if d.err == nil {
@@ -35,7 +35,7 @@ func (d *desk) Assign(_ context.Context, leaders map[assignment.Key]int32) error
 
 func (d *desk) Remove(_ context.Context, node int32) error {
 	if node != dead {
-		return office.ErrNeeded
+		return active.ErrNeeded
 	}
 	d.removed = append(d.removed, node)
 	return d.err
@@ -89,7 +89,7 @@ func TestReassignments(t *testing.T) {
 			}
 		})
 	}
-	d.err = office.ErrEnded
+	d.err = active.ErrEnded
 	expectCode(t, "a controller that was replaced", ask[*kmsg.AlterPartitionAssignmentsResponse](b, reassign(0, []int32{second})).Topics[0].Partitions[0].ErrorCode,
 		kerr.NotController)
 
@@ -114,9 +114,9 @@ func TestElectionWithoutLeader(t *testing.T) {
 func TestQuorumOfACluster(t *testing.T) {
 	b, _, d := withActiveController(t)
 	heard := time.UnixMilli(1_700_000_000_000)
-	d.quorum = office.Quorum{
+	d.quorum = active.Quorum{
 		Leader: second, Decided: assignment.Version{Epoch: 4, Generation: 50},
-		Followers: []office.Follower{
+		Followers: []active.Follower{
 			{Node: nodeID, Applied: assignment.Version{Epoch: 4, Generation: 49}, Heard: heard},
 			{Node: second, Applied: assignment.Version{Epoch: 4, Generation: 40}, Heard: heard},
 			{Node: third, Applied: assignment.Version{Epoch: 4, Generation: 50}, Heard: heard},

@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
@@ -36,7 +36,7 @@ func (h *Handlers) unregister(ctx context.Context, conn *protocol.Conn, node int
 	ctx, cancel := context.WithTimeout(ctx, alterTimeout)
 	defer cancel()
 	err := h.ActiveController.Remove(ctx, node)
-	if errors.Is(err, office.ErrNeeded) {
+	if errors.Is(err, active.ErrNeeded) {
 		return refuse(kerr.InvalidRequest, "broker %d is running or still leads partitions: stop it first", node)
 	}
 	return err

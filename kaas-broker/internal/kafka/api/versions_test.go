@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/faultfs"
@@ -185,7 +185,7 @@ func TestReassignmentKeepsTheReplicationFactor(t *testing.T) {
 
 func TestQuorumListsEndpoints(t *testing.T) {
 	b, _, d := withActiveController(t)
-	d.quorum = office.Quorum{Leader: second, Followers: []office.Follower{{Node: second}, {Node: third}, {Node: unreachable}}}
+	d.quorum = active.Quorum{Leader: second, Followers: []active.Follower{{Node: second}, {Node: third}, {Node: unreachable}}}
 	request := &kmsg.DescribeQuorumRequest{Version: 2, Topics: []kmsg.DescribeQuorumRequestTopic{
 		{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}},
 	}}

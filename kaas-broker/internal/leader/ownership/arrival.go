@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 )
 
 // arrivalRetry is the time between two attempts to have moves recorded.
@@ -44,13 +44,13 @@ func (m *Manager) tellArrivals(ctx context.Context) {
 }
 
 // unrecorded lists the led partitions whose new location is not in the catalog yet.
-func (m *Manager) unrecorded() []office.Led {
+func (m *Manager) unrecorded() []active.Led {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	var led []office.Led
+	var led []active.Led
 	for k, e := range m.entries {
 		if e.isUnrecorded() {
-			led = append(led, office.Led{Key: k, Epoch: int32(e.partition.Epoch()), Location: e.leadership.location})
+			led = append(led, active.Led{Key: k, Epoch: int32(e.partition.Epoch()), Location: e.leadership.location})
 		}
 	}
 	return led

@@ -16,8 +16,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/logends"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
@@ -82,7 +82,7 @@ type Options struct {
 	OnLeaderChange func()
 	// Arrived records that a partition has been moved to another volume. It is called until the
 	// catalog shows that location. nil: the controller records it from the report of Led.
-	Arrived func(context.Context, office.Led) error
+	Arrived func(context.Context, active.Led) error
 	// Fenced is called when another process has taken over a partition on the default volume. The
 	// manager then leaves the partition to that process. It must not block. nil: the manager takes
 	// the partition back after a second, as it does on other volumes.

@@ -17,8 +17,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -35,7 +35,7 @@ func (b *bench) send(topic *catalog.Topic, volume string) *catalog.Topic {
 }
 
 // record puts the location of a partition into the catalog, as the metastore does.
-func (b *bench) record(_ context.Context, led office.Led) error {
+func (b *bench) record(_ context.Context, led active.Led) error {
 	topic, _ := b.catalog.Snapshot().ByID(led.Topic)
 	b.change(topic, func(t *catalog.Topic) {
 		t.Locations = slices.Clone(t.Locations)
@@ -219,7 +219,7 @@ func TestRequestsOfAClusterWaitForTheEndOfAMove(t *testing.T) {
 func TestOldDirectoryStaysUntilTheCatalogShowsTheNewOne(t *testing.T) {
 	var b *bench
 	var known atomic.Bool
-	o := ownership.Options{Arrived: func(ctx context.Context, led office.Led) error {
+	o := ownership.Options{Arrived: func(ctx context.Context, led active.Led) error {
 		if !known.Load() {
 			return errDisk
 		}
@@ -336,7 +336,7 @@ func TestMoveSurvivesADeathAtEachStep(t *testing.T) {
 
 func TestMoveToAFullVolume(t *testing.T) {
 	var b *bench
-	bubbleBefore(t, ownership.Options{Arrived: func(ctx context.Context, led office.Led) error { return b.record(ctx, led) }}, func(made *bench) { b = made }, func(b *bench) {
+	bubbleBefore(t, ownership.Options{Arrived: func(ctx context.Context, led active.Led) error { return b.record(ctx, led) }}, func(made *bench) { b = made }, func(b *bench) {
 		topic := b.publish("t", 1)
 		must.Succeed(t, write(t, b.led(topic, 0)))
 		bulk := b.others["bulk"]
@@ -525,7 +525,7 @@ func TestLeadershipEndsDuringTheMove(t *testing.T) {
 
 func TestOfflineVolume(t *testing.T) {
 	var b *bench
-	bubbleBefore(t, ownership.Options{Arrived: func(ctx context.Context, led office.Led) error { return b.record(ctx, led) }}, func(made *bench) { b = made }, func(b *bench) {
+	bubbleBefore(t, ownership.Options{Arrived: func(ctx context.Context, led active.Led) error { return b.record(ctx, led) }}, func(made *bench) { b = made }, func(b *bench) {
 		topic := b.publish("t", 1)
 		must.Succeed(t, write(t, b.led(topic, 0)))
 		b.pool.Replace("bulk", nil, errDisk)
@@ -559,7 +559,7 @@ func TestOldDirectoryOnAVolumeThatWasOffline(t *testing.T) {
 	var b *bench
 	var known atomic.Bool
 	known.Store(true)
-	o := ownership.Options{Arrived: func(ctx context.Context, led office.Led) error {
+	o := ownership.Options{Arrived: func(ctx context.Context, led active.Led) error {
 		if !known.Load() {
 			return errDisk
 		}

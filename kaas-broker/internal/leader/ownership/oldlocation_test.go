@@ -14,8 +14,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -25,7 +25,7 @@ import (
 func afterMove(t *testing.T) (b *bench, before, after *catalog.Topic) {
 	t.Helper()
 	first := newBench(t, nil)
-	record := func(ctx context.Context, led office.Led) error { return first.record(ctx, led) }
+	record := func(ctx context.Context, led active.Led) error { return first.record(ctx, led) }
 	first.manage(ownership.Options{Arrived: record}, func(*bench) {}, func(b *bench) {
 		before = b.publish("t", 1)
 		must.Succeed(t, write(t, b.led(before, 0)))
@@ -71,7 +71,7 @@ func TestTakeoverThatBeganBeforeTheMove(t *testing.T) {
 func TestPartitionIsFoundWithAnOldAssignment(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, before, _ := afterMove(t)
-		record := func(ctx context.Context, led office.Led) error { return b.record(ctx, led) }
+		record := func(ctx context.Context, led active.Led) error { return b.record(ctx, led) }
 		b.manage(ownership.Options{Arrived: record}, func(b *bench) { b.catalog.Update([]*catalog.Topic{before}, nil) }, func(b *bench) {
 			b.led(before, 0)
 			must.Succeed(t, b.readable(before, 1))

@@ -12,8 +12,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -25,7 +25,7 @@ const manyProducers = 2200
 func plannedWithSlot(t *testing.T, test func(b *bench, p *plan, changes *atomic.Int32)) {
 	var b *bench
 	var changes atomic.Int32
-	p := &plan{mine: map[assignment.Key]bool{office.Slot(0): true}}
+	p := &plan{mine: map[assignment.Key]bool{active.Slot(0): true}}
 	slots := &ownership.Slots{Count: 1, Config: storage.DefaultConfig(), Open: func(int) (vfs.Dir, error) { return b.fs.OpenDir("slot") }}
 	bubbleBefore(t, ownership.Options{Plan: p, Slots: slots, OnLeaderChange: func() { changes.Add(1) }}, func(made *bench) {
 		b = made
@@ -77,7 +77,7 @@ func TestHandoversTakeTurns(t *testing.T) {
 				first, second, k := b.led(topic, 0), b.led(topic, 1), key(topic, 1)
 				if c.slot {
 					second, _ = b.Acquire(b.t.Context(), 0)
-					k = office.Slot(0)
+					k = active.Slot(0)
 				}
 				addProducers(b.t, first, manyProducers)
 				addProducers(b.t, second, c.producers)

@@ -11,8 +11,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
@@ -239,15 +239,15 @@ func (m *Manager) awaitPlan(ctx context.Context, done func() bool) error {
 }
 
 // Led lists everything that this broker leads, for the controller.
-func (m *Manager) Led() []office.Led {
+func (m *Manager) Led() []active.Led {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	var led []office.Led
+	var led []active.Led
 	for k, e := range m.entries {
 		if !e.led() {
 			continue
 		}
-		one := office.Led{Key: k, Epoch: int32(e.partition.Epoch())}
+		one := active.Led{Key: k, Epoch: int32(e.partition.Epoch())}
 		if !k.IsSlot() {
 			one.Location = e.leadership.location
 		}

@@ -74,7 +74,7 @@ const (
 	// reservedRecheck is how often a worker looks at a queue whose entries are being kept back.
 	reservedRecheck = 10 * time.Millisecond
 	// steadyLoad is the load of one append a second, because the controller's measure of load
-	// (office.Load) counts an append as 64 KiB. With this load a partition is busy. With less,
+	// (active.Load) counts an append as 64 KiB. With this load a partition is busy. With less,
 	// probably no producer is waiting yet.
 	steadyLoad = 64 << 10
 )

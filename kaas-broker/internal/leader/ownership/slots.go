@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -40,7 +40,7 @@ func (m *Manager) adoptSlotsLocked() {
 // broker neither has the slot nor is assigned it.
 func (m *Manager) slotLocked(slot int) *entry {
 	label := func() string { return fmt.Sprintf("coordinator-%d", slot) }
-	return m.steerLocked(office.Slot(int32(slot)), label, slotPlace{&m.options, slot})
+	return m.steerLocked(active.Slot(int32(slot)), label, slotPlace{&m.options, slot})
 }
 
 // Acquire waits until the slot is led here, and returns its partition. A failed takeover does not

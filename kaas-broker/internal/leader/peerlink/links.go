@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 )
 
 // Path is where a broker answers probes.
@@ -78,7 +78,7 @@ func New(o Options) *Links {
 // Dial connects to a peer port. It always fails with a *net.OpError, which tells callers that nothing
 // was sent.
 func (l *Links) Dial(ctx context.Context, network, address string) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, office.ProbeInterval)
+	ctx, cancel := context.WithTimeout(ctx, active.ProbeInterval)
 	defer cancel()
 	c, err := l.options.Dial(ctx, network, address)
 	if _, is := errors.AsType[*net.OpError](err); err != nil && !is {

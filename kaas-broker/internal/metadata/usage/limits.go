@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -48,7 +48,7 @@ type Limits struct {
 	limitOf func(topic string) declare.TopicLimit
 
 	mu    sync.Mutex                   // orders the writers
-	known atomic.Pointer[office.Usage] // never nil
+	known atomic.Pointer[active.Usage] // never nil
 	teams atomic.Pointer[[]Team]       // never nil
 	full  atomic.Pointer[[]*FullError] // by prefix; nil if there are none
 }
@@ -59,7 +59,7 @@ func NewLimits(limitOf func(topic string) declare.TopicLimit) *Limits {
 		return nil
 	}
 	l := &Limits{limitOf: limitOf}
-	l.known.Store(&office.Usage{})
+	l.known.Store(&active.Usage{})
 	l.teams.Store(new([]Team))
 	return l
 }
@@ -101,7 +101,7 @@ func (l *Limits) Teams() []Team {
 
 // Apply takes the active controller's sums. A partial sum lowers nothing, so a new controller frees a
 // prefix only when it has all of its sizes.
-func (l *Limits) Apply(u *office.Usage) {
+func (l *Limits) Apply(u *active.Usage) {
 	if l == nil {
 		return
 	}
@@ -113,7 +113,7 @@ func (l *Limits) Apply(u *office.Usage) {
 			next[i].Bytes, next[i].Padding = before.Bytes, before.Padding
 		}
 	}
-	l.known.Store(&office.Usage{Prefixes: next})
+	l.known.Store(&active.Usage{Prefixes: next})
 	l.compareLocked()
 }
 
@@ -149,7 +149,7 @@ func (l *Limits) compareLocked() {
 	l.teams.Store(&teams)
 }
 
-func prefixOf(p office.PrefixUsage) string { return p.Prefix }
+func prefixOf(p active.PrefixUsage) string { return p.Prefix }
 
 // find returns the element whose prefix begins a name. The prefixes are sorted, and none begins with
 // another.

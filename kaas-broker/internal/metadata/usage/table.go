@@ -10,14 +10,14 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 // staleAfter is when a partition's files are measured although it has a leader, which then reports
 // no sizes or cannot open it. A failed measurement is repeated after the same time.
-const staleAfter = 3 * office.SizeInterval
+const staleAfter = 3 * active.SizeInterval
 
 // TableOptions configure a Table. All are required, except Prefixes.
 type TableOptions struct {
@@ -27,7 +27,7 @@ type TableOptions struct {
 	// Prefixes is broker.Options.TopicPrefixes.
 	Prefixes func() []string
 	// Led returns the sizes of this broker's own partitions. A single broker sends no heartbeats.
-	Led func() []office.PartitionSize
+	Led func() []active.PartitionSize
 	// Measure returns the Size of a partition by its files.
 	Measure func(ctx context.Context, topic *assignment.Topic, partition int32) (Size, error)
 	// Full is called when the sums have changed, and a team is at its limit. It must not block.
@@ -39,7 +39,7 @@ type TableOptions struct {
 // concurrent use.
 type Table struct {
 	options TableOptions
-	usage   atomic.Pointer[office.Usage]
+	usage   atomic.Pointer[active.Usage]
 
 	mu     sync.Mutex
 	topics map[uuid.UUID][]entry // by partition
@@ -81,10 +81,10 @@ func (t *Table) Run(ctx context.Context) {
 }
 
 // Usage returns the newest sums, or nil before the first.
-func (t *Table) Usage() *office.Usage { return t.usage.Load() }
+func (t *Table) Usage() *active.Usage { return t.usage.Load() }
 
 // Report takes a leader's sizes. It ignores those of a leader that has been replaced.
-func (t *Table) Report(sizes []office.PartitionSize) {
+func (t *Table) Report(sizes []active.PartitionSize) {
 	a, now := t.options.Assignment(), time.Now()
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -133,7 +133,7 @@ func (t *Table) Publish() {
 	sums, before := t.sumLocked(), t.usage.Load()
 	changed := before == nil || !slices.Equal(before.Prefixes, sums)
 	if changed {
-		t.usage.Store(&office.Usage{Prefixes: sums})
+		t.usage.Store(&active.Usage{Prefixes: sums})
 	}
 	t.options.Limits.Apply(t.usage.Load())
 	if changed && t.options.Limits.full.Load() != nil {
@@ -142,15 +142,15 @@ func (t *Table) Publish() {
 }
 
 // sumLocked also forgets the topics that no longer count.
-func (t *Table) sumLocked() (all []office.PrefixUsage) {
-	sums, counted := map[string]office.PrefixUsage{}, map[uuid.UUID][]entry{}
+func (t *Table) sumLocked() (all []active.PrefixUsage) {
+	sums, counted := map[string]active.PrefixUsage{}, map[uuid.UUID][]entry{}
 	// Soft-deleted topics may have the limit again in padding. So deleting a topic of tiny segments
 	// frees its team without a purge, and repeating that cannot exhaust the inodes.
 	waived := map[string]int64{}
 	if t.options.Prefixes != nil {
 		for _, prefix := range t.options.Prefixes() {
 			if t.options.Limits.limitOf(prefix).MaxBytes > 0 {
-				sums[prefix] = office.PrefixUsage{Prefix: prefix}
+				sums[prefix] = active.PrefixUsage{Prefix: prefix}
 			}
 		}
 	}
@@ -166,7 +166,7 @@ func (t *Table) sumLocked() (all []office.PrefixUsage) {
 			size = Size{size.Bytes - free, size.Padding - free}
 		}
 		sum := sums[limit.Prefix]
-		sums[limit.Prefix] = office.PrefixUsage{Prefix: limit.Prefix, Bytes: sum.Bytes + size.Bytes, Padding: sum.Padding + size.Padding, Partial: sum.Partial || !complete}
+		sums[limit.Prefix] = active.PrefixUsage{Prefix: limit.Prefix, Bytes: sum.Bytes + size.Bytes, Padding: sum.Padding + size.Padding, Partial: sum.Partial || !complete}
 		counted[topic.ID] = t.topics[topic.ID]
 	}
 	t.topics = counted

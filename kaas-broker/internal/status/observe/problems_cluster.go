@@ -7,9 +7,9 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
@@ -77,7 +77,7 @@ func (b *Broker) leaderless() (all []assignment.Key) {
 	}
 	assigned := b.Cluster.Assignment().Slots // a single broker has none
 	for i := range b.Stores.Slots.Count() {
-		k := office.Slot(int32(i))
+		k := active.Slot(int32(i))
 		elsewhere := i < len(assigned) && assigned[i].Leader != assignment.NoBroker && assigned[i].Leader != b.Config.BrokerID
 		if _, here := b.Partitions.Own(k); !here && !elsewhere {
 			all = append(all, k)

@@ -10,9 +10,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
@@ -83,7 +83,7 @@ func (b *Broker) partitionProblems(h *ownership.Health) (f findings) {
 			continue
 		}
 		// The coordinator cannot skip records, so damage that its replay finds takes the slot offline.
-		key := office.Slot(int32(p.Slot))
+		key := active.Slot(int32(p.Slot))
 		damaged[key] = ownership.Damage{Key: key, Offline: true, Err: p.Err}
 	}
 	topics := b.Catalog.Snapshot()

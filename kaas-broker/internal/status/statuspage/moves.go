@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 const (
@@ -32,7 +32,7 @@ type Move struct {
 
 // partitionMove is one leader change. The coordinator's slots have no topic.
 type partitionMove struct {
-	office.Move
+	active.Move
 	topic     *assignment.Topic
 	partition int32
 }
@@ -45,7 +45,7 @@ func (m partitionMove) label() string {
 }
 
 // recentMoves summarizes the controller's history of leader changes, the newest first.
-func recentMoves(a *assignment.Assignment, history func(assignment.Key) []office.Move) []Move {
+func recentMoves(a *assignment.Assignment, history func(assignment.Key) []active.Move) []Move {
 	var all []partitionMove
 	collect := func(topic *assignment.Topic, key assignment.Key, partitions []assignment.Partition) {
 		for i, p := range partitions {
@@ -65,7 +65,7 @@ func recentMoves(a *assignment.Assignment, history func(assignment.Key) []office
 			collect(t, assignment.Key{Topic: t.ID}, t.Partitions)
 		}
 	}
-	collect(nil, office.Slot(0), a.Slots)
+	collect(nil, active.Slot(0), a.Slots)
 	slices.SortStableFunc(all, func(a, b partitionMove) int { return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.From, b.From)) })
 	return groupMoves(all)
 }

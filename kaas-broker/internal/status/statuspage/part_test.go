@@ -9,8 +9,8 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 func TestSamplerSurvivesRestartedCounters(t *testing.T) {
@@ -46,11 +46,11 @@ func TestMovesAreGroupedByCause(t *testing.T) {
 		{Name: "t", ID: uuid.UUID{1}, State: assignment.Live, Partitions: moved},
 		{Name: "deleted", ID: uuid.UUID{2}, State: assignment.Deleting, Partitions: moved},
 	})
-	got := recentMoves(a, func(k assignment.Key) []office.Move {
+	got := recentMoves(a, func(k assignment.Key) []active.Move {
 		if k.IsSlot() {
-			return []office.Move{{Time: at(900), From: 1, To: 2, Reason: "draining"}}
+			return []active.Move{{Time: at(900), From: 1, To: 2, Reason: "draining"}}
 		}
-		return []office.Move{
+		return []active.Move{
 			{Time: at(0), From: assignment.NoBroker, To: 1, Reason: "new"},
 			{Time: at(100 + 10*int(k.Partition)), From: 1, To: 3 - k.Partition%2, Reason: "draining"},
 		}
@@ -62,8 +62,8 @@ func TestMovesAreGroupedByCause(t *testing.T) {
 }
 
 func TestFailureSeparatesTwoRebalances(t *testing.T) {
-	rebalance := partitionMove{Move: office.Move{From: 1, To: 2, Reason: "uneven"}}
-	failure := partitionMove{Move: office.Move{From: 2, To: 1, Reason: "fenced"}}
+	rebalance := partitionMove{Move: active.Move{From: 1, To: 2, Reason: "uneven"}}
+	failure := partitionMove{Move: active.Move{From: 2, To: 1, Reason: "fenced"}}
 	var got []int
 	for _, m := range groupMoves([]partitionMove{rebalance, rebalance, failure, failure, rebalance}) {
 		got = append(got, m.Slots)

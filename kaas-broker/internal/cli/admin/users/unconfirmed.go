@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
@@ -52,7 +52,7 @@ func (s *Sequence) note(code *int16, message *string) {
 	if *code != kerr.RequestTimedOut.Code || message == nil {
 		return
 	}
-	if strings.HasPrefix(*message, office.ErrUnconfirmed.Error()) || strings.HasPrefix(*message, policy.ErrNotStored.Error()) {
+	if strings.HasPrefix(*message, active.ErrUnconfirmed.Error()) || strings.HasPrefix(*message, policy.ErrNotStored.Error()) {
 		*code, s.Unconfirmed = 0, errors.New(*message)
 	}
 }

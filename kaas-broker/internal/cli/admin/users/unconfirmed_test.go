@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/users"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/active"
 )
 
 // timingOut answers every change of a password with a timeout and a message.
@@ -25,7 +25,7 @@ func (c *timingOut) Request(context.Context, kmsg.Request) (kmsg.Response, error
 }
 
 func TestSequenceGoesOnAfterAnUnconfirmedStep(t *testing.T) {
-	for message, stored := range map[string]bool{office.ErrUnconfirmed.Error() + ": brokers [3]": true, "nothing was changed": false} {
+	for message, stored := range map[string]bool{active.ErrUnconfirmed.Error() + ": brokers [3]": true, "nothing was changed": false} {
 		cluster := &timingOut{message: message}
 		steps := &users.Sequence{Cluster: cluster}
 		_, err := users.RemovePassword(t.Context(), steps, "ada")
