@@ -135,7 +135,7 @@ func TestQueuedRequestOfAClosedConnectionDoesNotStart(t *testing.T) {
 		})
 		queued := m.dial(t)
 		synctest.Wait()
-		removed := server.Clients()[0]
+		removed := slices.Collect(server.Clients())[0]
 		m.dial(t).offer(frame(metadataRequest(), 1))
 		queued.offer(frame(produceRequest(-1, 10), 2))
 		removed.Disconnect()

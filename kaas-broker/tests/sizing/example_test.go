@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
-	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // The medium example of docs/operate/sizing.md.
