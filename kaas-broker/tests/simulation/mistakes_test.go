@@ -40,8 +40,8 @@ func TestControllerMistakesAreFound(t *testing.T) {
 		},
 		"no check of the claim behind a change of users": {
 			File: "../../internal/cluster/control/term.go",
-			Old:  "Policy, Check: t.brokers.CheckClaim,",
-			New:  "Policy,",
+			Old:  "Check: t.brokers.CheckClaim, Publish: t.publishPolicy,",
+			New:  "Publish: t.publishPolicy,",
 		},
 	}, playInterruptedChanges)
 }
