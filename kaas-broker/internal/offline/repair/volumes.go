@@ -75,19 +75,7 @@ func runLocked(ctx context.Context, o stores.Options, choices Choices, report fu
 	if err := o.Lock.Fence(); err != nil {
 		return err
 	}
-	r.restore = choices.Restore
-	if r.restore != nil && !r.restore.ClusterDirOnly {
-		err = r.fill(ctx, s)
-	} else {
-		err = r.claim(ctx, s, choices)
-	}
-	if err == nil {
-		err = s.Migrate()
-	}
-	if err == nil && r.restore == nil { // a restore pauses all topics
-		err = r.measureDowntime(s, o.Config.Values)
-	}
-	if err != nil {
+	if err := r.begin(ctx, s, o.Config.Values, choices); err != nil {
 		return err
 	}
 	r.adviseRestored()
@@ -114,6 +102,26 @@ func runLocked(ctx context.Context, o stores.Options, choices Choices, report fu
 		return err
 	}
 	return r.Summary.Finish(report)
+}
+
+// begin claims or restores the cluster directory, and brings it to this release's format level.
+func (r *repair) begin(ctx context.Context, s *stores.Stores, values config.Values, choices Choices) (err error) {
+	r.restore = choices.Restore
+	if r.restore != nil && !r.restore.ClusterDirOnly {
+		err = r.fill(ctx, s)
+	} else {
+		err = r.claim(ctx, s, choices)
+	}
+	if err != nil {
+		return err
+	}
+	if err := s.Migrate(); err != nil {
+		return err
+	}
+	if r.restore != nil { // a restore pauses all topics
+		return nil
+	}
+	return r.measureDowntime(s, values)
 }
 
 // reportingLosses returns a function that passes each line to report, and then to Loss.
