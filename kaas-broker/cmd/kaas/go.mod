@@ -3,31 +3,28 @@ module github.com/kaas-rs/kaas/kaas-broker/cmd/kaas
 go 1.27.0
 
 require (
-	github.com/go-logr/logr v1.4.4
-	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270108105530-1cd21e4e8c3b
-	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20270108105530-1cd21e4e8c3b
-	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270108105530-1cd21e4e8c3b
-	github.com/kaas-rs/kaas/kaas-k8s v0.0.0-20270108105530-1cd21e4e8c3b
-	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270108105530-1cd21e4e8c3b
-	github.com/kaas-rs/kaas/kaas-s3 v0.0.0-20270108105530-1cd21e4e8c3b
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270108105530-1cd21e4e8c3b
-	github.com/kaas-rs/kaas/kaas-telemetry v0.0.0-20270108105530-1cd21e4e8c3b
-	github.com/rs/zerolog v1.36.0
+	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270108130642-50685180f7fc
+	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20270108130642-50685180f7fc
+	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270108130642-50685180f7fc
+	github.com/kaas-rs/kaas/kaas-k8s v0.0.0-20270108130642-50685180f7fc
+	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270108130642-50685180f7fc
+	github.com/kaas-rs/kaas/kaas-s3 v0.0.0-20270108130642-50685180f7fc
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270108130642-50685180f7fc
+	github.com/kaas-rs/kaas/kaas-telemetry v0.0.0-20270108130642-50685180f7fc
 	github.com/twmb/franz-go v1.22.6
 	github.com/twmb/franz-go/pkg/kmsg v1.15.3
 	go.opentelemetry.io/otel v1.48.0
-	go.opentelemetry.io/otel/metric v1.48.0
 	golang.org/x/crypto/x509roots/fallback v0.0.0-20261202032733-168022f7de66
 	k8s.io/api v0.37.4
 	k8s.io/apimachinery v0.37.4
 	k8s.io/client-go v0.37.4
-	k8s.io/klog/v2 v2.140.0
 	sigs.k8s.io/controller-runtime v0.25.3
 )
 
 require (
 	connectrpc.com/connect v1.21.1 // indirect
 	connectrpc.com/grpcreflect v1.3.1 // indirect
+	github.com/agnivade/levenshtein v1.2.2 // indirect
 	github.com/aws/aws-sdk-go-v2 v1.52.1 // indirect
 	github.com/aws/aws-sdk-go-v2/aws/protocol/eventstream v1.8.5 // indirect
 	github.com/aws/aws-sdk-go-v2/config v1.34.9 // indirect
@@ -54,6 +51,7 @@ require (
 	github.com/evanphx/json-patch/v5 v5.9.11 // indirect
 	github.com/fxamacker/cbor/v2 v2.9.1 // indirect
 	github.com/go-jose/go-jose/v4 v4.1.9 // indirect
+	github.com/go-logr/logr v1.4.4 // indirect
 	github.com/go-logr/stdr v1.2.2 // indirect
 	github.com/go-openapi/jsonpointer v1.0.0 // indirect
 	github.com/go-openapi/jsonreference v1.0.0 // indirect
@@ -74,9 +72,9 @@ require (
 	github.com/grpc-ecosystem/grpc-gateway/v2 v2.34.0 // indirect
 	github.com/inconshreveable/mousetrap v1.1.0 // indirect
 	github.com/json-iterator/go v1.1.12 // indirect
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270108105530-1cd21e4e8c3b // indirect
-	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20270108105530-1cd21e4e8c3b // indirect
-	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20270108105530-1cd21e4e8c3b // indirect
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270108130642-50685180f7fc // indirect
+	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20270108130642-50685180f7fc // indirect
+	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20270108130642-50685180f7fc // indirect
 	github.com/klauspost/compress v1.21.1 // indirect
 	github.com/mattn/go-colorable v0.1.16 // indirect
 	github.com/mattn/go-isatty v0.0.20 // indirect
@@ -92,6 +90,7 @@ require (
 	github.com/prometheus/common v0.74.0 // indirect
 	github.com/prometheus/otlptranslator v1.0.0 // indirect
 	github.com/prometheus/procfs v0.23.0 // indirect
+	github.com/rs/zerolog v1.36.0 // indirect
 	github.com/spf13/cobra v1.10.2 // indirect
 	github.com/spf13/pflag v1.1.0 // indirect
 	github.com/twmb/franz-go/pkg/kadm v1.20.1 // indirect
@@ -106,6 +105,7 @@ require (
 	go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp v1.48.0 // indirect
 	go.opentelemetry.io/otel/exporters/prometheus v0.70.0 // indirect
 	go.opentelemetry.io/otel/log v1.48.0 // indirect
+	go.opentelemetry.io/otel/metric v1.48.0 // indirect
 	go.opentelemetry.io/otel/sdk v1.48.0 // indirect
 	go.opentelemetry.io/otel/sdk/metric v1.48.0 // indirect
 	go.opentelemetry.io/otel/trace v1.48.0 // indirect
@@ -127,6 +127,7 @@ require (
 	google.golang.org/protobuf v1.36.12 // indirect
 	gopkg.in/evanphx/json-patch.v4 v4.13.0 // indirect
 	gopkg.in/inf.v0 v0.9.1 // indirect
+	k8s.io/klog/v2 v2.140.0 // indirect
 	k8s.io/kube-openapi v0.0.0-20260721132016-d427ff9ee9ad // indirect
 	k8s.io/utils v0.0.0-20260626114624-be93311217bd // indirect
 	sigs.k8s.io/json v0.0.0-20250730193827-2d320260d730 // indirect
