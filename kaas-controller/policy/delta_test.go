@@ -51,6 +51,7 @@ func TestDeltasAgreeWithTheFile(t *testing.T) {
 			case 6:
 				next.Mirrors[name] = policy.Mirror{Source: fmt.Sprint(step)}
 			}
+			next.Settings["step"] = map[string]string{"n": fmt.Sprint(step)} // each step is a change
 			next.Generation++
 			want, err = next.Encode()
 			return err
