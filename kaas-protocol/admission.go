@@ -165,7 +165,8 @@ func (a *admission) takePlace(ctx context.Context, l *listener) error {
 	for {
 		memory := a.memory()
 		a.mutex.Lock()
-		if a.bytes.Load()+l.connectionBytes() > memory {
+		short := a.bytes.Load()+l.connectionBytes() > memory
+		if short {
 			a.short = time.Now()
 		} else if a.all < a.total && a.listeners[l] < l.maxConnections() {
 			a.bytes.Add(l.connectionBytes())
@@ -177,9 +178,13 @@ func (a *admission) takePlace(ctx context.Context, l *listener) error {
 		freed := a.freed
 		a.mutex.Unlock()
 		l.full()
+		if short && time.Since(l.shed) >= shedInterval {
+			l.shed = time.Now()
+			l.server.shedIdle()
+		}
 		select {
 		case <-freed:
-		case <-time.After(lookInterval): // other users of the memory may have freed some
+		case <-time.After(shedInterval): // other users of the memory may have freed some
 		case <-ctx.Done():
 			return ctx.Err()
 		}

@@ -152,18 +152,26 @@ func (h *charge) tryBudget(bytes int64) bool {
 	return true
 }
 
-// cover accounts for a response that is in memory, whether or not its handler has charged it. It
-// cannot wait, because any number of connections would then hold such responses.
-func (h *charge) cover(bytes int64) error {
-	more := bytes - h.total()
-	if more <= 0 || h.tryReserve(more) || h.tryBudget(more) {
+// cover accounts for an encoded response, whether or not its handler has charged it. It cannot wait,
+// because any number of connections would then hold such responses.
+func (h *charge) cover(encoded int64) error {
+	// The message is in memory too, but that estimate alone is no reason to drop a response.
+	if h.tryCover(2*encoded) || h.tryCover(encoded) {
 		return nil
 	}
+	return fmt.Errorf("%w: %d bytes, while clients have not read their earlier ones", ErrNoRoom, encoded)
+}
+
+func (h *charge) tryCover(bytes int64) bool {
+	more := bytes - h.total()
+	if more <= 0 || h.tryReserve(more) || h.tryBudget(more) {
+		return true
+	}
 	if !h.connection.server.responses.overdraw(more) {
-		return fmt.Errorf("%w: %d bytes, while clients have not read their earlier ones", ErrNoRoom, bytes)
+		return false
 	}
 	h.response += more
-	return nil
+	return true
 }
 
 // shrink gives bytes back, those that others may wait for first.

@@ -28,7 +28,7 @@ type Config struct {
 	// Limits restrict the resources that clients can use. Zero fields mean the default.
 	Limits Limits
 	// ConnectionMemory returns how many bytes all connections may take now. Further ones wait to be
-	// accepted. A connection takes 64 KiB, or 96 KiB with TLS, of which 32 KiB are for its requests.
+	// accepted, and replace those that have been idle for 5 s. A connection takes 64 KiB, or 96 KiB with TLS, of which 32 KiB are for its requests.
 	// It must not block. nil: no limit.
 	ConnectionMemory func() int64
 	// Quotas throttle clients before their requests are read. It may be nil.

@@ -24,6 +24,7 @@ type listener struct {
 	rate         *rate.Limiter
 	bound        net.Listener
 	overload     overloadLog
+	shed         time.Time // when the acceptor last called Server.shedIdle
 
 	acceptTrouble sometimes
 	fullTrouble   sometimes

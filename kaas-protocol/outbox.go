@@ -18,8 +18,6 @@ const (
 	stagingBytes = 128 << 10
 	// leastStagingBytes replaces it while memory is short. It is part of a connection's memory.
 	leastStagingBytes = 8 << 10
-	// responseCopies is how often a response is in memory while it is sent: as a message, and encoded.
-	responseCopies = 2
 	// copiedSection is the size up to which copying a section into the staging buffer is cheaper
 	// than a system call of its own.
 	copiedSection = 32 << 10
@@ -71,7 +69,7 @@ func (o *outbox) send(x *exchange, reply Reply) (int64, error) {
 		return 0, errors.New("response is too large for a frame")
 	}
 	x.turn.end() // the client decides how long the rest takes
-	if err := x.charged.cover(int64(len(*kept)) * responseCopies); err != nil {
+	if err := x.charged.cover(int64(len(*kept))); err != nil {
 		return 0, err
 	}
 	staged := len(cuts) > 0 && x.charged.tryBudget(stagingBytes)

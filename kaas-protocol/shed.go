@@ -2,11 +2,31 @@ package protocol
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 )
 
 var errShed = errors.New("closed to free a file descriptor")
+
+// shedIdleTime is how long a connection must have been idle to give its memory to a new one.
+const shedIdleTime = 5 * time.Second
+
+// shedInterval lets closed connections return their memory before more are chosen.
+const shedInterval = 100 * time.Millisecond
+
+var errShedIdle = fmt.Errorf("%w: a new connection needs its memory", errIdle)
+
+// shedIdle closes a part of the idle connections. Otherwise a client that leaks connections would keep
+// out everyone, including the administrator who looks for it.
+func (s *Server) shedIdle() {
+	const part = 8
+	open := s.Connections()
+	for _, c := range s.chooseToShed(open-max(open/part, 1), shedIdleTime) {
+		c.because(errShedIdle)
+		c.socket.Close()
+	}
+}
 
 // Connections returns the number of admitted connections that are open.
 func (s *Server) Connections() int {
@@ -19,7 +39,7 @@ func (s *Server) Connections() int {
 // that have been idle longest go first. Their file descriptors are free when it returns. Call Bound
 // first, or new connections take their places.
 func (s *Server) Shed(keep int) int {
-	chosen := s.chooseToShed(max(keep, 0))
+	chosen := s.chooseToShed(max(keep, 0), 0)
 	for _, c := range chosen {
 		c.because(errShed)
 		c.socket.Close()
@@ -27,7 +47,7 @@ func (s *Server) Shed(keep int) int {
 	return len(chosen)
 }
 
-func (s *Server) chooseToShed(keep int) []*connection {
+func (s *Server) chooseToShed(keep int, idleFor time.Duration) []*connection {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	var open []*connection
@@ -42,7 +62,10 @@ func (s *Server) chooseToShed(keep int) []*connection {
 		}
 	}
 	slices.SortFunc(open, func(a, b *connection) int { return active[a].Compare(active[b]) })
-	chosen := open[:max(len(open)-keep, 0)]
+	chosen := open[:max(len(open)-max(keep, 0), 0)]
+	if idleFor > 0 {
+		chosen = slices.DeleteFunc(chosen, func(c *connection) bool { return now.Sub(active[c]) < idleFor })
+	}
 	for _, c := range chosen {
 		s.shed[c] = true
 	}

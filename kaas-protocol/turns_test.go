@@ -262,6 +262,27 @@ func TestConnectionsWaitForMemory(t *testing.T) {
 	})
 }
 
+func TestNewConnectionReplacesAnIdleOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, started := newMemory(), make(chan int32, 10)
+		serve(t, protocol.Config{
+			Listeners: []protocol.Listener{m.listener()}, APIs: []protocol.API{computing(kmsg.Metadata, started, nil), produce(nil)},
+			ConnectionMemory: func() int64 { return 2 * 64 << 10 },
+		})
+		busy, idle := m.dial(t), m.dial(t)
+		m.dial(t).offer(frame(metadataRequest(), 1))
+		for range 4 {
+			time.Sleep(time.Second)
+			call[*kmsg.ProduceResponse](busy, produceRequest(-1, 10))
+		}
+		expectStarted(t, started)
+		time.Sleep(2 * time.Second)
+		expectStarted(t, started, 1)
+		idle.closed()
+		call[*kmsg.ProduceResponse](busy, produceRequest(-1, 10))
+	})
+}
+
 func TestUnreadResponsesAreBoundedWithoutCharge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const limit, clients = 8 << 20, 30
