@@ -20,7 +20,7 @@ import (
 //  4. connectionVariable, if the user has named neither a broker nor credentials
 //  5. defaultServer
 //
-// If a file on the command line contradicts serverVariable, either may be meant, so the command
+// If the file contradicts serverVariable, either may be meant, so the command
 // refuses. It never falls back on the default after a failed attempt to name a cluster.
 
 // misspelledVariables would be ignored in favor of defaultServer.
@@ -82,10 +82,7 @@ func (c *clusterChoice) resolve(ctx context.Context, cmd *cobra.Command) (err er
 		return err
 	}
 	byVariable, fileByFlag := c.process.variable(serverVariable) != "", cmd.Flag(flagClientFile).Changed
-	switch {
-	case byVariable && !fileByFlag:
-		return nil
-	case !byVariable && fileByFlag && c.file.Path == "":
+	if !byVariable && fileByFlag && c.file.Path == "" {
 		return usagef("--%s is empty: name a file, or leave the flag out", flagClientFile)
 	}
 	var inFile []string

@@ -61,7 +61,7 @@ func writeExport(p *page, state *export.State) {
 
 func addParts(cmd *cobra.Command, verb string) *[]string {
 	parts := cmd.Flags().StringSlice("only", export.Parts(), verb+" only these `PARTS`: topics, users (with all ACLs and quotas) or settings")
-	cmd.Flag("only").DefValue = "" // not a list in brackets
+	cmd.Flag("only").DefValue = strings.Join(export.Parts(), ",") // not a list in brackets
 	completeFlag(cmd, "only", words(export.Parts()...))
 	return parts
 }

@@ -77,7 +77,7 @@ func TestExportRecreatesTheCluster(t *testing.T) {
 
 	_, target := startWithAuthorizer(t)
 	target.Expect("apply --dry-run -f "+exportedFile, 0, "all brokers would be changed")
-	target.Expect("export", 0, "!kind")
+	target.Expect("export", 0, "items: []")
 	target.Expect("apply -f "+exportedFile, 0, "Carol has no password yet")
 	target.Expect("diff -f "+exportedFile, 1, "User:Carol: only in "+exportedFile, "+ password: (hidden)", "!topic", "!quota")
 	addPasswords(t, target, "ada", "Carol")
@@ -140,6 +140,16 @@ func TestDiffReadsValuesAsKafkaDoes(t *testing.T) {
 {apiVersion: kaas.rs/v1alpha1, kind: KafkaUser, metadata: {name: nobody}}
 `
 	sh.Expect("diff -f -", 0, "!:")
+}
+
+func TestExportOfAnEmptyClusterShowsLaterDrift(t *testing.T) {
+	t.Parallel()
+	_, sh := startWithAuthorizer(t)
+	sh.Stdin = sh.Expect("export", 0).Stdout
+	sh.Expect("apply -f -", 0)
+	sh.Expect("diff -f -", 0)
+	sh.Expect("topics create orders", 0)
+	sh.Expect("diff -f -", 1, "orders")
 }
 
 func TestDiffFailuresAreNoDifferences(t *testing.T) {
@@ -280,8 +290,8 @@ func requestsOf(t *testing.T, broker *brokertest.Broker, sh *clitest.Shell, line
 	return maps.Clone(counts)
 }
 
+// It runs alone, because its broker would otherwise keep those of other tests from answering probes.
 func TestExportTakesAFixedNumberOfRequests(t *testing.T) {
-	t.Parallel()
 	want := map[string]int{"DescribeConfigs": 3, "DescribeACLs": 1, "DescribeClientQuotas": 1, "DescribeUserSCRAMCredentials": 1, "ListConfigResources": 1}
 	for _, size := range []struct{ topics, acls, applyRequests int }{{1, 10, 8}, {5000, 10_000, 15}} {
 		broker, sh := startWithAuthorizer(t)
@@ -298,7 +308,7 @@ func TestExportTakesAFixedNumberOfRequests(t *testing.T) {
 				t.Errorf("%+v: %s sends %v, want %v", size, line, got, want)
 			}
 		}
-		sh.Stdin = sh.Run("export --timeout 10m").Stdout
+		sh.Stdin = sh.Expect("export --timeout 10m", 0).Stdout
 		requestsOf(t, broker, sh, "diff -f -", 0)
 	}
 }

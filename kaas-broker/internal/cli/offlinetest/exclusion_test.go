@@ -47,8 +47,14 @@ func TestCommandsRefuseABroker(t *testing.T) {
 	inBothModes(t, "", func(t *testing.T, s *site) {
 		for _, line := range []string{rotate, repair, rebuild, rebuild + " --cluster-dir /other", move} {
 			s.stop()
-			// The broker has neither claimed the directory yet, nor written any other heartbeat.
-			heal := s.Inject(s.StartBroker(1).Mount(testcluster.Data).HangCalls(func(op vfs.Op) bool { return op.Name == clusterdir.IdentityName }))
+			// The broker has its lock, but has neither claimed the directory yet, nor written any other heartbeat.
+			var locking atomic.Bool
+			heal := s.Inject(s.StartBroker(1).Mount(testcluster.Data).HangCalls(func(op vfs.Op) bool {
+				if isLock(op) {
+					locking.Store(true)
+				}
+				return locking.Load() && op.Name == clusterdir.IdentityName
+			}))
 			time.Sleep(100 * time.Millisecond)
 			s.expect(line, 1, "is in use by", "stop all brokers")
 			heal()

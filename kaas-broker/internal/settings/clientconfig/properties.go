@@ -13,7 +13,7 @@ import (
 )
 
 // aboutServers matches other spellings of bootstrap.servers, such as those of Spring and of variables.
-var aboutServers = regexp.MustCompile(`(?i)^[\w."'-]*(bootstrap.?servers?|broker.?list|brokers)["']?$`)
+var aboutServers = regexp.MustCompile(`(?i)^[\w."'-]*(bootstrap.?(server|controller)s?|broker.?list|brokers)["']?$`)
 
 // Servers returns the file's bootstrap servers as HOST:PORT, or nil if it names none. A file that
 // tries to name some and fails is an error, because the command would go to another cluster.

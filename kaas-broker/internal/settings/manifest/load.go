@@ -35,7 +35,7 @@ func Load(paths []string, input io.Reader) (Objects, []Problem) {
 			problems = append(problems, wrong...)
 		}
 	}
-	if len(objects.Topics)+len(objects.Users)+len(objects.Settings) == 0 && len(problems) == 0 {
+	if len(objects.Topics)+len(objects.Users)+len(objects.Settings) == 0 && len(problems) == 0 && !objects.listed {
 		problems = append(problems, Problem{Place: Place{File: paths[0]}, Message: "there is no manifest; the first line of one is apiVersion: " + APIVersion})
 	}
 	return objects, append(problems, objects.repeated()...)

@@ -9,12 +9,15 @@ type Objects struct {
 	Settings []Settings
 	// Skipped says which parts of the input are in no list, although a user may expect an effect.
 	Skipped []string
+
+	listed bool // the input has a list without items, which declares an empty cluster
 }
 
 func (o *Objects) add(more Objects) {
 	o.Topics, o.Users = append(o.Topics, more.Topics...), append(o.Users, more.Users...)
 	o.Settings = append(o.Settings, more.Settings...)
 	o.Skipped = append(o.Skipped, more.Skipped...)
+	o.listed = o.listed || more.listed
 }
 
 // Kinds of lists that `kubectl get -o yaml` prints.
@@ -41,6 +44,7 @@ func (r *reader) document(node *yaml.Node) (objects Objects) {
 		r.reportf(node, "items", "want the list of manifests; write each as an item of it")
 		return objects
 	}
+	objects.listed = len(items.Content) == 0
 	for _, item := range r.items("items", items) {
 		objects.add(r.object(item))
 	}

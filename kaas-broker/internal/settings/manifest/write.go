@@ -41,6 +41,10 @@ func (o *Objects) YAML() (text string, warnings []string, _ error) {
 	for _, s := range o.Settings {
 		documents = append(documents, s.document())
 	}
+	if len(documents) == 0 {
+		// An empty file is what a failed export leaves, and is refused.
+		return "apiVersion: v1\nkind: List\nitems: []\n", nil, nil
+	}
 	var file strings.Builder
 	for _, d := range documents {
 		if err := d.write(&file); err != nil {
