@@ -23,7 +23,7 @@ func (b *Broker) openCluster(ctx context.Context) (err error) {
 	b.cluster, err = cluster.Open(ctx, cluster.Options{
 		Options: control.Options{
 			Config: b.config, Stores: b.stores, Catalog: b.catalog, Policies: b.policies, Settings: b.settings,
-			DataPlane: dataplane.NewRef(), Files: b.fileBudget(), CheckMemory: b.memory.checkPartitions,
+			DataPlane: dataplane.NewRef(), Files: b.fileBudget(), CheckMemory: b.memory.checkPartitions, MaxConfigBytes: b.memory.maxConfigBytes,
 			Elected: b.options.elected(b.audit), Logger: b.log,
 			MissingData: b.options.MissingData, SourceDialer: b.sourceDialer(), RemoteOwner: b.remote.owner, Now: b.options.now,
 			TopicLimit: b.options.TopicLimit, TopicPrefixes: b.options.TopicPrefixes, Limits: b.limits, Journals: b.stores.Journals(b.engine),

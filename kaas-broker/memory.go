@@ -6,6 +6,8 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/limits"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/access"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
@@ -15,6 +17,9 @@ import (
 // in the response to its leader, and encoded.
 const memberCopies = 3
 
+// configCopies is the same for topics' settings, while the active controller writes the assignment.
+const configCopies = 5
+
 // memory applies the memory budget to what moves between brokers. Growth must leave room for the
 // share of a broker that fails.
 type memory struct {
@@ -23,7 +28,8 @@ type memory struct {
 	members *group.Room
 	// These follow the assignment, see Broker.followAssignedMemory.
 	brokers, partitions, slots atomic.Int64
-	users                      atomic.Int64 // bytes
+	users, configs             atomic.Int64      // bytes
+	counted                    *catalog.Snapshot // whose settings are in configs
 }
 
 func newMemory() *memory {
@@ -32,10 +38,25 @@ func newMemory() *memory {
 	m.Track(limits.Members, func() int64 { return m.members.Used() * memberCopies })
 	m.Track(limits.Partitions, func() int64 { return m.partitions.Load() * limits.PartitionMemory })
 	m.Track(limits.Users, m.users.Load)
+	m.Track(limits.TopicSettings, m.configs.Load)
 	return m
 }
 
 func (m *memory) countUsers(p *policy.Policy) { m.users.Store(access.MemoryOf(p)) }
+
+func (m *memory) maxConfigBytes() int64 { return m.Limit(limits.TopicSettings) / configCopies }
+
+func (m *memory) countConfigs(topics *catalog.Snapshot) {
+	if topics == m.counted {
+		return
+	}
+	var bytes int64
+	for _, topic := range topics.Topics() {
+		bytes += metastore.ConfigBytes(topic.Overrides)
+	}
+	m.counted = topics
+	m.configs.Store(bytes * configCopies)
+}
 
 // afterFailure is how many of the cluster's partitions, or coordinator partitions, a broker has when
 // another one has failed.
@@ -70,6 +91,7 @@ func (m *memory) checkPartitions(all int) error {
 func (b *Broker) followAssignedMemory() {
 	partitions, _ := b.cluster.Assigned()
 	b.memory.partitions.Store(int64(partitions))
+	b.memory.countConfigs(b.catalog.Snapshot())
 	b.memory.slots.Store(int64(b.stores.Slots.Count()))
 	b.memory.brokers.Store(int64(len(b.cluster.Assignment().Brokers)))
 }

@@ -201,6 +201,22 @@ func TestPartitionsBeyondTheMemoryAreRefused(t *testing.T) {
 	wantAlive(t, p.Brokers...)
 }
 
+func TestTopicSettingsBeyondTheMemoryAreRefused(t *testing.T) {
+	p := startPods(t, 1, 128*mib, nil)
+	long := strings.Repeat("0:1,", 7500) + "0:1"
+	var err error
+	created := 0
+	for ; err == nil && created < 200; created++ {
+		setting := kmsg.CreateTopicsRequestTopicConfig{Name: "leader.replication.throttled.replicas", Value: &long}
+		err = createTopic(p.Bootstrap(), "topic-"+strconv.Itoa(created), 1, setting)
+	}
+	if !errors.Is(err, kerr.PolicyViolation) || created < 10 {
+		t.Errorf("topic %d: %v", created, err)
+	}
+	must.Succeed(t, createTopic(p.Bootstrap(), "plain", 1))
+	wantAlive(t, p.Brokers...)
+}
+
 func TestACLsBeyondTheMemoryAreRefused(t *testing.T) {
 	testtier.Nightly(t)
 	p := startPods(t, 1, 128*mib, map[string]string{

@@ -95,9 +95,9 @@ func ask[R kmsg.Response](address string, request kmsg.Request) (none R, _ error
 	return response.(R), nil
 }
 
-func createTopic(address, name string, partitions int32) error {
+func createTopic(address, name string, partitions int32, settings ...kmsg.CreateTopicsRequestTopicConfig) error {
 	request := &kmsg.CreateTopicsRequest{Version: 5, TimeoutMillis: 30_000}
-	request.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: name, NumPartitions: partitions, ReplicationFactor: 1}}
+	request.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: name, NumPartitions: partitions, ReplicationFactor: 1, Configs: settings}}
 	response, err := ask[*kmsg.CreateTopicsResponse](address, request)
 	if err != nil {
 		return err

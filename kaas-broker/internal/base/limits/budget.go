@@ -42,6 +42,7 @@ const (
 	Members
 	Coordinator
 	Users // with their ACLs and quotas
+	TopicSettings
 	consumerCount
 )
 
@@ -58,11 +59,12 @@ var consumers = [consumerCount]struct {
 	Members:       {"members", 1.0 / 32, statePart},
 	Coordinator:   {"coordinator", 1.0 / 32, statePart},
 	Users:         {"users", 1.0 / 32, 1.0 / 4},
+	TopicSettings: {"topic settings", 1.0 / 64, 1.0 / 8},
 }
 
 // Consumers lists all of them.
 func Consumers() []Consumer {
-	return []Consumer{Cached, Connections, Partitions, FetchSessions, Members, Coordinator, Users}
+	return []Consumer{Cached, Connections, Partitions, FetchSessions, Members, Coordinator, Users, TopicSettings}
 }
 
 // String names the consumer for an operator.
@@ -114,7 +116,11 @@ func (b *MemoryBudget) Requests() int64 { return b.part(requestsPart) }
 // Decompression is the memory of batches while they are decompressed: for those of a usual size, and
 // for the others.
 func (b *MemoryBudget) Decompression() (usual, large int64) {
-	return b.part(usualDecompressionPart), b.part(decompressionPart)
+	// A decompressor's buffers grow by copying, to several times its result. A small broker has too
+	// little spare memory for that.
+	const smallBroker, leastPart = 96 << 20, 1.0 / 16
+	large = max(int64((b.usable-smallBroker)*decompressionPart), b.part(leastPart))
+	return b.part(usualDecompressionPart), large
 }
 
 // Producers is how many idempotent producers all partitions together remember.

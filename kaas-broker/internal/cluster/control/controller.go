@@ -42,6 +42,8 @@ type Options struct {
 	DataPlane *dataplane.Ref
 	// CheckMemory refuses a number of partitions for the whole cluster.
 	CheckMemory func(partitions int) error
+	// MaxConfigBytes is that of metastore.Options.
+	MaxConfigBytes func() int64
 
 	Files limits.FileBudget
 	// RemoteOwner knows whether this cluster may write to remote storage. It may be nil.

@@ -85,6 +85,7 @@ var codes = [...]struct {
 	{metastore.ErrUnknownPartition, kerr.UnknownTopicOrPartition},
 	{metastore.ErrInvalidPartitions, kerr.InvalidPartitions},
 	{metastore.ErrPartitionLimit, kerr.PolicyViolation},
+	{metastore.ErrConfigLimit, kerr.PolicyViolation},
 	{metastore.ErrGuarded, kerr.PolicyViolation},
 	{metastore.ErrInvalidConfig, kerr.InvalidConfig},
 	{metastore.ErrCordoned, kerr.InvalidRequest},

@@ -33,7 +33,7 @@ package api
 //     accepts it).
 //   - Below v12, a transactional batch is dropped if its connection has closed.
 //   - A compressed batch has at most 19 million records (INVALID_RECORD), and at most 128 MiB of
-//     them, or a seventh of the memory (MESSAGE_TOO_LARGE).
+//     them, or less if memory is small (MESSAGE_TOO_LARGE).
 //   - A compressed stream that librdkafka cannot read gets INVALID_RECORD, even if Java can.
 
 import (

@@ -191,8 +191,9 @@ func (s *Store) AlterConfigs(ctx context.Context, alterations []Alteration, vali
 	all := make([]Outcome, len(alterations))
 	ids := make([]uuid.UUID, len(alterations))
 	err := s.change(ctx, func(draft *assignment.Draft) error {
+		configs := configTotal{store: s, draft: draft}
 		for i, a := range alterations {
-			next, err := s.altered(draft, a)
+			next, err := s.altered(draft, a, &configs)
 			all[i].Err = err
 			if err != nil {
 				continue
@@ -217,7 +218,7 @@ func (s *Store) AlterConfigs(ctx context.Context, alterations []Alteration, vali
 	return s.shown(ctx, all, ids)
 }
 
-func (s *Store) altered(draft *assignment.Draft, a Alteration) (*assignment.Topic, error) {
+func (s *Store) altered(draft *assignment.Draft, a Alteration, configs *configTotal) (*assignment.Topic, error) {
 	row, found := draft.Named(a.Topic)
 	if !found || row.State != assignment.Live {
 		return nil, ErrUnknownTopic
@@ -239,6 +240,9 @@ func (s *Store) altered(draft *assignment.Draft, a Alteration) (*assignment.Topi
 		return nil, fmt.Errorf("%w: %w", ErrInvalidConfig, err)
 	}
 	if err := cmp.Or(checkCopiedSettings(row, next.Config), s.checkAffinity(row, next.Config)); err != nil {
+		return nil, err
+	}
+	if err := configs.grow(ConfigBytes(next.Config) - ConfigBytes(row.Config)); err != nil {
 		return nil, err
 	}
 	return next, nil

@@ -18,10 +18,12 @@ type checks struct {
 	folded map[string]string // topic name by catalog.Fold of it
 
 	byPrefix map[string]int // partitions by the prefix of their declare.TopicLimit
+	configs  configTotal
 }
 
 func (s *Store) checksOf(draft *assignment.Draft) *checks {
 	c := &checks{store: s, draft: draft, load: affinity.Load{}, folded: map[string]string{}, byPrefix: map[string]int{}}
+	c.configs = configTotal{store: s, draft: draft}
 	for _, t := range draft.Topics() {
 		if t.HoldsName() {
 			c.count(t)
@@ -63,6 +65,9 @@ func (c *checks) newTopic(n NewTopic) error {
 		return err
 	}
 	if err := c.store.checkReserved(n.Name, nil, n.Config); err != nil {
+		return err
+	}
+	if err := c.configs.grow(ConfigBytes(n.Config)); err != nil {
 		return err
 	}
 	c.add(n.Name, int(n.Partitions))

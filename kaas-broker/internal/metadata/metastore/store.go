@@ -83,6 +83,8 @@ type Options struct {
 	// CheckCapacity returns an error if the brokers cannot lead this total number of partitions.
 	// nil if there is no limit.
 	CheckCapacity func(partitions int) error
+	// MaxConfigBytes limits the ConfigBytes of all topics together. nil if there is no limit.
+	MaxConfigBytes func() int64
 	// TopicLimit is broker.Options.TopicLimit. nil if there are no such limits.
 	TopicLimit func(topic string) declare.TopicLimit
 	// Usage is nil if there are no byte limits.

@@ -12,7 +12,7 @@ import (
 func (g *Gauges) createMemory(meter metric.Meter) ([]metric.Observable, error) {
 	var usedErr, limitErr error
 	g.memoryUsed, usedErr = meter.Int64ObservableGauge("kaas.memory.used", metric.WithUnit("By"),
-		metric.WithDescription("Estimated memory in use, by consumer: requests, caches, connections, partitions, fetch sessions, members, coordinator or users."))
+		metric.WithDescription("Estimated memory in use, by consumer: requests, caches, connections, partitions, fetch sessions, members, coordinator, users or topic settings."))
 	g.memoryLimit, limitErr = meter.Int64ObservableGauge("kaas.memory.limit", metric.WithUnit("By"),
 		metric.WithDescription("Memory up to which each consumer may grow beside the others."))
 	return []metric.Observable{g.memoryUsed, g.memoryLimit}, errors.Join(usedErr, limitErr)

@@ -47,7 +47,7 @@ func (b *Broker) resourceProblems() (f findings) {
 	}
 	if len(effects) > 0 {
 		largest := slices.MaxFunc(b.memoryUses(server), func(a, b memoryUse) int { return cmp.Compare(a.bytes, b.bytes) })
-		f.addf(declare.ShortOfMemory, "this broker is short of memory: %s. Of its %d MiB, %s take most. Raise its memory limit, or reduce them.",
+		f.addf(declare.ShortOfMemory, "this broker is short of memory: %s. Of its %d MiB, apart from caches, %s take most. Raise its memory limit, or reduce them.",
 			strings.Join(effects, ", and "), b.Memory.Total()>>20, largest.name)
 	}
 	return f
