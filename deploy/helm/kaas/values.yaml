@@ -84,8 +84,8 @@ storage:
 
   # One-time switches for a recovery. Leave them alone in a normal install or upgrade.
 
-  # Claims that this upgrade may replace with others, such as a copy. Helm refuses to replace any other
-  # claim of the installed release.
+  # Claims that this upgrade may replace with others, such as a copy, or remove from pool. Helm refuses
+  # that for any other claim of the installed release.
   replaceClaims: []
   # A release that has found its directory in use by another one stays refused. To let it start after
   # the other one is uninstalled, set this to the NAMESPACE/NAME that the broker's log names.
@@ -122,7 +122,7 @@ broker:
   config: {}
 
   # The id that a new cluster gets. Brokers refuse a volume with another one. Empty: a random id.
-  clusterID: ""
+  clusterID: null
   # The port on which brokers reach each other. No listener can have it.
   peerPort: 9094
   rack:
@@ -397,7 +397,7 @@ observability:
 # up: these also open what a default-deny policy of yours has closed.
 networkPolicy:
   # Whether the chart creates them. Not set: if a listener without authentication needs them. Named peers or
-  # namespaces always enable them.
+  # namespaces always enable them, and so does trustedNamespaces: [] if there is such a listener.
   enabled: null
   # Namespaces that may use the listeners without authentication, and read /metrics, such as [shop, monitoring].
   # ["*"] stands for all, and needs no policies. Metrics have the names of topics and groups.
@@ -405,7 +405,7 @@ networkPolicy:
   trustedNamespaces: null
   # Who may read /metrics of brokers and operator instead of trustedNamespaces, like `from` of a NetworkPolicy.
   # If both are empty, port 8080 serves other pods only probes, whatever your network plugin enforces.
-  metricsPeers: []
+  metricsPeers: null
 
 topics:
   # How long the records of a topic are kept after its KafkaTopic was deleted, or a client has deleted a
@@ -416,7 +416,8 @@ topics:
   gitWins: null
   # A topic with the annotation kaas.rs/deletion-protection always survives `kubectl delete`. true makes the
   # command fail, too. It adds a ValidatingAdmissionPolicy, which is cluster-wide and needs Kubernetes 1.30.
-  admissionPolicy: false
+  # Not set: false.
+  admissionPolicy: null
 
 users:
   # false: a KafkaUser gets no ACLs that allow operations on the cluster, and cannot be a super user. It can
@@ -427,7 +428,7 @@ users:
   allowUnenforcedACLs: null
   # Namespaces that a KafkaUser may name in spec.secretNamespaces, to get a copy of its Secret there.
   # The operator may read and write all Secrets in them. See docs/kubernetes/users.md.
-  secretNamespaces: []
+  secretNamespaces: null
 
 # Namespaces that declare their own topics and users, each inside a prefix. An entry has a namespace, and
 # optionally a prefix (the namespace and a dot), maxPartitions (1000), maxBytes (no limit; a size such as
@@ -448,8 +449,8 @@ auth:
 # A listener that only `kubectl port-forward` reaches, and that advertises localhost. It asks for a
 # password (SCRAM, no TLS) if the first listener has any authentication.
 portForward:
-  # Whether brokers have this listener.
-  enabled: true
+  # Whether brokers have this listener. Not set: true.
+  enabled: null
   # Port of broker 0. Broker 1 has the next port, and so on.
   port: 19092
 
@@ -494,7 +495,7 @@ remoteStorage:
 # Mirrors copy topics from another cluster. See docs/operate/mirrors.md.
 mirrors:
   # Secrets that a KafkaMirror may name, and that brokers may read. Empty: KafkaMirrors are ignored.
-  secrets: []
+  secrets: null
   # IP addresses and networks of the sources, such as 10.20.0.0/16. Empty: none without authorization.type,
   # and with it all but loopback and link-local addresses.
   allowedNetworks: null
@@ -502,14 +503,14 @@ mirrors:
 # The operator creates the Secrets of KafkaUsers, certificates, and the Services of listeners.
 # Brokers and topics work while it is down. It may read and write all Secrets of the namespace.
 operator:
-  # Whether the operator is installed.
-  enabled: true
+  # Whether the operator is installed. Not set: true.
+  enabled: null
   # Number of operator pods. One is the leader, and the others stand by.
   replicaCount: 1
   # The Secret of a KafkaUser is named with this prefix and the user's name.
-  secretPrefix: ""
-  # How long the previous password of a user still works after a rotation, such as 24h, 30m or 0s.
-  passwordOverlap: 1h
+  secretPrefix: null
+  # How long the previous password of a user still works after a rotation, such as 24h, 30m or 0s. Not set: 1h.
+  passwordOverlap: null
   # Your own CAs, which the operator signs with and never renews. Each is a Secret with ca.crt and
   # ca.key, or with tls.crt and tls.key. See docs/kubernetes/security.md.
   clusterCa:

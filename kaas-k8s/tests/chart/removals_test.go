@@ -92,7 +92,7 @@ func (c cluster) refusesLowerFormatLevel(t *testing.T) {
 	c.namespace(t, namespace)
 	c.play(t, namespace, "released")
 	c.patchStatus(t, namespace, "kafkacluster/kaas", `{"formatLevel": 4}`)
-	c.mustRefuse(t, "The cluster has format level 4", "kaas", namespace, trustAll)
+	c.mustRefuse(t, "--reuse-values --set broker.formatLevel=5", "kaas", namespace, trustAll)
 	c.MustKubectl(t, "", "scale", "--namespace", namespace, "statefulset/kaas", "--replicas", "0")
 	c.play(t, namespace, "current")
 	c.patchStatus(t, namespace, "kafkacluster/kaas", `{"formatLevel": 5}`)

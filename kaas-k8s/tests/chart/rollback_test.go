@@ -27,6 +27,7 @@ func TestRollbacks(t *testing.T) {
 		"reinstalled":            {"current", "uninstall", "current", "current", "rollback 1"},
 		"released-default-class": {"released" + allVolumes, "current" + allVolumes, "current" + allVolumes, "rollback 1", "current" + allVolumes},
 		"released-named-class":   {"released storage.className=nfs", "current", "rollback 1"},
+		"rolled-forward":         {"released", "current", "rollback 1", "rollback 2"},
 	} {
 		t.Run(namespace, func(t *testing.T) {
 			c.namespace(t, namespace)

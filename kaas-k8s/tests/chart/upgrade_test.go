@@ -56,7 +56,7 @@ func (c cluster) refusesClaimChange(t *testing.T) {
 	c.mustInstall(t, "kaas", namespace, with("storage.replaceClaims={kaas-data}")...)
 	// Another name with the same claims, and without the pool's volume.
 	c.mustInstall(t, "kaas", namespace, "fullnameOverride=other", "storage.existingClaim=saved",
-		"storage.controlPlane.enabled=true", "storage.controlPlane.existingClaim=kaas-cluster")
+		"storage.controlPlane.enabled=true", "storage.controlPlane.existingClaim=kaas-cluster", "storage.replaceClaims={kaas-vol-bulk}")
 }
 
 // docs/operate/restore.md creates the claims with kubectl, which then owns their fields.

@@ -54,7 +54,7 @@ func TestDayTwo(t *testing.T) {
 	n.kubectl("delete", "kafkauser/ada")
 	n.kubectl("annotate", "kafkatopic/by-client", "argocd.argoproj.io/sync-options=Delete=false")
 	values = append(values, "admin.argocd.enabled=true", "topics.gitWins=true", "topics.admissionPolicy=true",
-		"users.allowClusterAccess=false", "rbac.createAggregateRoles=true")
+		"users.allowClusterAccess=false", "rbac.createAggregateRoles=true", "storage.replaceClaims={kaas-vol-fast}")
 	if _, err := n.run("", "helm", "upgrade", "kaas", os.Getenv("KAAS_LIVE_CHART"), "--namespace", n.name, "--force-conflicts",
 		"--set-string", imageValues(os.Getenv("KAAS_LIVE_IMAGE")), "--set", strings.Join(values, ",")); err != nil {
 		t.Fatal(err)

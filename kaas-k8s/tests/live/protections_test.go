@@ -113,10 +113,11 @@ func TestOrdinaryMistakes(t *testing.T) {
 		t.Fatalf("the upgrade ends with %v", err)
 	}
 
-	t.Log("after a reinstall without them, the broker refuses")
+	t.Log("after a reinstall without them that Helm cannot check, the broker refuses")
 	if _, err := run("", "helm", "uninstall", "kaas", "--namespace", n.name, "--wait", "--cascade=foreground"); err != nil {
 		t.Fatal(err)
 	}
+	n.kubectl("delete", "configmap", "kaas-record.kaas")
 	n.submit("")
 	n.eventually("the broker names the value", func() bool {
 		log, _ := n.tryKubectl("logs", "kaas-0")

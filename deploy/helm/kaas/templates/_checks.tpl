@@ -1,7 +1,8 @@
 {{/* problems lists all that is wrong with the values, each with what to do, as {problems: [text]}. */}}
 {{- define "kaas.problems" -}}
+{{- $_ := set . "Previous" (include "kaas.previous" . | fromJson) -}}
 {{- $problems := list -}}
-{{- range $check := list "Refusals" "Numbers" "Protections" "Retention" "MissingValues" "Principals" "UnenforcedACLs" "FormatLevel" "Peers" "Names" "Storage" "ClaimChange" "Claims" "Selector" "IPFamily" "MountPaths" "ControlPlane" "Pool" "Autoscaling" "Listeners" "InternalServices" "Authorization" "Broker" "ConfigKeys" "ClaimAnnotations" "Alerts" "Operator" "Teams" "Mirrors" "RemoteStorage" "RemoteChange" "Backup" "ArgoCD" "Telemetry" "Neighbor" -}}
+{{- range $check := list "Refusals" "Numbers" "UnknownClaim" "Protections" "Retention" "MissingValues" "Principals" "UnenforcedACLs" "FormatLevel" "Peers" "Names" "Storage" "ClaimChange" "Claims" "Selector" "IPFamily" "MountPaths" "ControlPlane" "Pool" "Autoscaling" "Listeners" "InternalServices" "Authorization" "Broker" "ConfigKeys" "ClaimAnnotations" "Alerts" "Operator" "Teams" "Mirrors" "RemoteStorage" "RemoteChange" "Backup" "ArgoCD" "Telemetry" "Neighbor" -}}
 {{- range splitList "\n\n" (include (printf "kaas.check%s" $check) $ | trim) -}}
 {{- with trim . }}{{ $problems = append $problems . }}{{ end -}}
 {{- end -}}
@@ -9,7 +10,7 @@
 {{- dict "problems" $problems | toYaml -}}
 {{- end -}}
 
-{{/* Each check writes its problems with an empty line between them. */}}
+{{/* Each check writes its problems with an empty line between them. It finds kaas.previous in .Previous. */}}
 
 {{- define "kaas.checkRefusals" -}}
 {{- if eq .Values.enabled false }}
@@ -95,7 +96,7 @@ remoteStorage.url: {{ $remote }} overlaps {{ . }}. Choose another path.
 {{- define "kaas.checkListeners" -}}
 {{- $names := list -}}
 {{- $ports := dict "8080" "the health server" -}}
-{{- if .Values.portForward.enabled -}}
+{{- if ne .Values.portForward.enabled false -}}
 {{- range until (int (include "kaas.maxBrokers" .)) -}}
 {{- $_ := set $ports (toString (add . (int $.Values.portForward.port))) "portForward" -}}
 {{- end -}}

@@ -44,7 +44,7 @@
       fieldPath: metadata.namespace
 - name: KAAS_CLUSTER_NAME
   value: {{ include "kaas.fullname" . | quote }}
-{{- if .Values.operator.enabled }}
+{{- if ne .Values.operator.enabled false }}
 - name: KAAS_OPERATOR
   value: "true"
 {{- end }}

@@ -34,7 +34,7 @@ labels: {{ $withServices }}
 {{ $at }}: type route needs tls: true, because the router finds a broker by the host name in the TLS handshake.
 {{ else if and .standbyUntilReachable (not .readdressed) }}
 {{ $at }}.standbyUntilReachable has no effect on a listener that advertises the pods' own names. Remove it.
-{{ else if and .readdressed (not $root.Values.operator.enabled) }}
+{{ else if and .readdressed (eq $root.Values.operator.enabled false) }}
 {{ $at }} needs the operator, which provides Services and advertised addresses. Set operator.enabled=true.
 {{ else if and (ne .type "internal") (gt (len $service) 63) }}
 {{ $at }}: the Service {{ $service }} would have more than 63 characters. Shorten the listener's name.

@@ -18,6 +18,10 @@ and with these further fields:
 {{- define "kaas.listener" -}}
 {{- $root := index . 0 -}}
 {{- $l := merge (deepCopy (index . 1)) (dict "name" "" "port" 0 "type" "internal" "tls" false "configuration" dict) -}}
+{{- /* An empty value only tells kaas.checkMissingValues that the field is given up. */ -}}
+{{- range list "brokerCertChainAndKey" "issuerRef" "class" -}}
+{{- if not (get $l.configuration .) }}{{ $_ := unset $l.configuration . }}{{ end -}}
+{{- end -}}
 {{- if eq $l.type "external" }}{{ $_ := set $l "type" "tlsroute" }}{{ end -}}
 {{- if eq $root.Values.auth.enabled false -}}
 {{- $_ := unset $l "authentication" -}}
@@ -95,7 +99,7 @@ values.yaml. The broker adds its own number to the port.
 {{- $told = append $told (printf "%s://$(POD_NAME).%s:%d" $name (include "kaas.brokerDomain" $) (int .port)) -}}
 {{- $protocols = append $protocols (printf "%s:%s" $name .protocol) -}}
 {{- end -}}
-{{- if .Values.portForward.enabled -}}
+{{- if ne .Values.portForward.enabled false -}}
 {{- $port := int .Values.portForward.port -}}
 {{- $bound = append $bound (printf "PORT_FORWARD://127.0.0.1:%d+ordinal" $port) -}}
 {{- $told = append $told (printf "PORT_FORWARD://localhost:%d+ordinal" $port) -}}

@@ -5,19 +5,19 @@
 {{- with index . 2 -}}
 {{- $login := include "kaas.login" . -}}
 {{- $readable := splitList "," (toString (get $root.Values.broker.config "kaas.sasl.plaintext.mechanisms")) -}}
-{{- $sources := pick (default dict .configuration) "brokerCertChainAndKey" "issuerRef" -}}
+{{- $sources := pick (include "kaas.listener" (list $root .) | fromYaml).configuration "brokerCertChainAndKey" "issuerRef" -}}
 {{- if gt (len $sources) 1 }}
 {{ $at }}.configuration: issuerRef and brokerCertChainAndKey exclude each other. Keep one of them.
 {{ else if and $sources (not .tls) }}
 {{ $at }}.configuration.{{ keys $sources | first }} has no effect without TLS. Set {{ $at }}.tls=true.
 {{ end -}}
-{{- if and (eq $login "tls") (not .authentication.clientCa) (not $root.Values.operator.enabled) }}
+{{- if and (eq $login "tls") (not .authentication.clientCa) (eq $root.Values.operator.enabled false) }}
 {{ $at }}.authentication.type=tls needs a CA, and the operator is off. Name a Secret with ca.crt in {{ $at }}.authentication.clientCa.secretName.
 {{ end -}}
-{{- if and ((.authentication).clientCa).trustOperatorCa (not $root.Values.operator.enabled) }}
+{{- if and ((.authentication).clientCa).trustOperatorCa (eq $root.Values.operator.enabled false) }}
 {{ $at }}.authentication.clientCa.trustOperatorCa needs the operator. Set operator.enabled=true, or remove it.
 {{ end -}}
-{{- if and .tls (not $sources.brokerCertChainAndKey) (not $root.Values.operator.enabled) }}
+{{- if and .tls (not $sources.brokerCertChainAndKey) (eq $root.Values.operator.enabled false) }}
 {{ $at }}.tls=true needs a certificate, and the operator is off. Put it into a Secret:
   kubectl create secret tls kaas-tls --namespace {{ $root.Release.Namespace }} --cert FILE --key FILE
 and name that: {{ $at }}.configuration.brokerCertChainAndKey.secretName=kaas-tls.

@@ -125,7 +125,7 @@ kaas.sasl.oauthbearer.jwks.ca.files: {{ join ";" $files | quote }}
 {{- $_ := set $settings (printf "listener.name.%s.kaas.sasl.oauthbearer.any.audience" .name) true -}}
 {{- end -}}
 {{- end -}}
-{{- if and .Values.portForward.enabled (eq (include "kaas.loginRequired" .) "true") -}}
+{{- if and (ne .Values.portForward.enabled false) (eq (include "kaas.loginRequired" .) "true") -}}
 {{- $_ := set $settings "listener.name.port_forward.sasl.enabled.mechanisms" "SCRAM-SHA-512,SCRAM-SHA-256" -}}
 {{- end -}}
 {{- $secrets := include "kaas.secretConfig" . | fromYaml -}}

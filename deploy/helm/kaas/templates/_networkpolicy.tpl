@@ -15,6 +15,12 @@
 {{- if has "*" (include "kaas.trustedNamespaces" . | fromJsonArray) }}true{{ end -}}
 {{- end -}}
 
+{{/* allButTeams takes the teams' namespaces, and gives a `from` for all others. */}}
+{{- define "kaas.allButTeams" -}}
+{{- $others := dict "key" "kubernetes.io/metadata.name" "operator" "NotIn" "values" . -}}
+{{- list (dict "namespaceSelector" (dict "matchExpressions" (list $others))) | toJson -}}
+{{- end -}}
+
 {{/* metricsPeers is the `from` of port 8080. It is empty if no pod may read metrics, and [] if all may. */}}
 {{- define "kaas.metricsPeers" -}}
 {{- if .Values.networkPolicy.metricsPeers -}}
@@ -23,8 +29,7 @@
 {{- /* Metrics name the topics and groups of every team. */ -}}
 {{- $teams := list -}}
 {{- range .Values.teams }}{{ $teams = append $teams .namespace }}{{ end -}}
-{{- $others := dict "key" "kubernetes.io/metadata.name" "operator" "NotIn" "values" $teams -}}
-{{- list (dict "namespaceSelector" (dict "matchExpressions" (list $others))) | toJson -}}
+{{- include "kaas.allButTeams" $teams -}}
 {{- else if include "kaas.trustsAll" . -}}
 []
 {{- else -}}
@@ -41,13 +46,15 @@
 
 {{/*
 hasNetworkPolicies is not empty if the chart creates NetworkPolicies. By default it creates none that restrict nothing,
-because they would open what the namespace's own policies have closed.
+because they would open what the namespace's own policies have closed. An empty trustedNamespaces wins over
+enabled=false like any other list, because --reuse-values brings that along as the default of v0.0.10.
 */}}
 {{- define "kaas.hasNetworkPolicies" -}}
 {{- $policy := .Values.networkPolicy -}}
 {{- if or $policy.enabled $policy.metricsPeers (and (include "kaas.trustedPeer" .) (not (include "kaas.trustsAll" .))) }}true{{ end -}}
+{{- $confines := or (kindIs "invalid" $policy.enabled) (kindIs "slice" $policy.trustedNamespaces) -}}
 {{- range (include "kaas.listeners" . | fromYaml).listeners -}}
-{{- if or .networkPolicyPeers (and (kindIs "invalid" $policy.enabled) (include "kaas.isConfined" (list $ .))) }}true{{ end -}}
+{{- if or .networkPolicyPeers (and $confines (include "kaas.isConfined" (list $ .))) }}true{{ end -}}
 {{- end -}}
 {{- end -}}
 
@@ -71,12 +78,12 @@ because they would open what the namespace's own policies have closed.
 {{/* An upgrade neither cuts off clients or Prometheus nor admits new peers, unless a value says so. */}}
 {{- define "kaas.checkPeers" -}}
 {{- $refusal := "" -}}
-{{- range (include "kaas.installedBrokers" . | fromYaml).sets -}}
+{{- range .Previous.releases -}}
 {{- /* The last release has no such record, and admits all namespaces. */ -}}
-{{- $trusted := dig "metadata" "annotations" "kaas.rs/trusted-namespaces" "*" . -}}
-{{- $access := (include "kaas.variablesOf" (first .spec.template.spec.containers).env | fromYaml).KAAS_HEALTH_REMOTE_ACCESS -}}
+{{- $trusted := dig "annotations" "kaas.rs/trusted-namespaces" "*" .brokers -}}
+{{- $access := (include "kaas.variablesOf" .brokers.container.env | fromYaml).KAAS_HEALTH_REMOTE_ACCESS -}}
 {{- $refusal = include "kaas.cutOffPeers" (list $ "This upgrade" $trusted (ne (toString $access) "probes")) -}}
-{{- include "kaas.checkListenerPeers" (list $ .metadata.name) -}}
+{{- include "kaas.checkListenerPeers" (list $ .NetworkPolicy) -}}
 {{- end -}}
 {{- if include "kaas.isBlind" . -}}
 {{- $refusal = include "kaas.cutOffPeers" (list . "Argo CD and `helm template` cannot tell an install from an upgrade. An upgrade" "*" true) -}}
@@ -98,18 +105,17 @@ observability.podMonitor: no pod may read the metrics. Name the namespace of Pro
 {{- if and $trusted $confined }}{{ $lost = append $lost (printf "clients in other namespaces from the listener %s" $confined) }}{{ end -}}
 {{- if and (index . 3) (not (include "kaas.metricsPeers" $root)) }}{{ $lost = append $lost "Prometheus from the metrics" }}{{ end -}}
 {{- if and $lost (kindIs "invalid" $root.Values.networkPolicy.trustedNamespaces) }}
-{{ index . 1 }} would cut off {{ join ", and " $lost }}. Name the namespaces that need them in networkPolicy.trustedNamespaces, and keep that value:
+{{ index . 1 }} would cut off {{ join ", and " $lost }}. Name the namespaces that need them in networkPolicy.trustedNamespaces, and keep that value. It also decides who reaches internal listeners without authentication:
   --set 'networkPolicy.trustedNamespaces={shop,monitoring}'   only these
   --set 'networkPolicy.trustedNamespaces={}'                  none
   --set 'networkPolicy.trustedNamespaces={ {{- default "*" $trusted -}} }'{{ if has $trusted (list "" "*") }}                 all{{ else }}   as before{{ end }}
 {{ end -}}
 {{- end -}}
 
-{{/* checkListenerPeers takes (list $ INSTALLED-NAME). Only the rule for networkPolicyPeers ends with the labels of the release's pods. */}}
+{{/* checkListenerPeers takes (list $ PREVIOUS-POLICY). Only the rule for networkPolicyPeers ends with the labels of the release's pods. */}}
 {{- define "kaas.checkListenerPeers" -}}
 {{- $root := index . 0 -}}
-{{- $installed := lookup "networking.k8s.io/v1" "NetworkPolicy" $root.Release.Namespace (printf "%s-brokers" (index . 1)) -}}
-{{- range $rule := ($installed.spec).ingress -}}
+{{- range $rule := (default dict (index . 1)).ingress -}}
 {{- $labels := dig "podSelector" "matchLabels" dict (last (default (list dict) .from)) -}}
 {{- $named := and (hasKey $labels "app.kubernetes.io/instance") (not (hasKey $labels "app.kubernetes.io/component")) -}}
 {{- range (include "kaas.listeners" $root | fromYaml).listeners -}}

@@ -37,12 +37,12 @@ kube-system, so without it Helm has no cluster to ask.
 {{- end -}}
 
 {{- define "kaas.checkOperator" -}}
-{{- if and (.Values.users).secretNamespaces (not .Values.operator.enabled) }}
+{{- if and (.Values.users).secretNamespaces (eq .Values.operator.enabled false) }}
 users.secretNamespaces has no effect without the operator. Set operator.enabled=true, or remove it.
 {{ end -}}
 {{- range $key, $ca := pick .Values.operator "clusterCa" "clientsCa" -}}
 {{- with ($ca).existingSecret -}}
-{{- if not $.Values.operator.enabled }}
+{{- if eq $.Values.operator.enabled false }}
 operator.{{ $key }}.existingSecret has no effect without the operator. Set operator.enabled=true, or remove it.
 {{ else if regexMatch (printf "^%s-(cluster|clients)-ca(-cert)?$" (include "kaas.fullname" $)) . }}
 operator.{{ $key }}.existingSecret: the operator writes a Secret named {{ . }} itself. Give yours another name.
@@ -50,11 +50,11 @@ operator.{{ $key }}.existingSecret: the operator writes a Secret named {{ . }} i
 {{- end -}}
 {{- end -}}
 {{- $account := include "kaas.operatorServiceAccountName" . -}}
-{{- if and .Values.operator.enabled (eq $account (include "kaas.serviceAccountName" .)) }}
+{{- if and (ne .Values.operator.enabled false) (eq $account (include "kaas.serviceAccountName" .)) }}
 operator.serviceAccount.name: the brokers use {{ quote $account }}, and must not read all Secrets. Choose another name.
 {{ end -}}
 {{- /* Only an install applies crds/. */ -}}
-{{- if and .Values.operator.enabled .Release.IsUpgrade (not (.Capabilities.APIVersions.Has "kaas.rs/v1alpha1/KafkaCluster")) }}
+{{- if and (ne .Values.operator.enabled false) .Release.IsUpgrade (not (.Capabilities.APIVersions.Has "kaas.rs/v1alpha1/KafkaCluster")) }}
 The CRD of KafkaCluster is missing, and helm upgrade does not add CRDs. Apply those of this chart first:
   kubectl apply --server-side --force-conflicts -f deploy/helm/kaas/crds
 {{ end -}}

@@ -13,13 +13,24 @@ value changes none of that.
 {{- toJson $overrides -}}
 {{- end -}}
 
-{{/* principalKeys turn a certificate or a token into a principal, by the type of authentication. The values are the defaults. */}}
+{{/*
+principalKeys takes a type of authentication, and gives the settings that decide who a client is, and for how long. Each
+has its default, the field of a listener's authentication that sets it, and the value of that field that gives it up.
+*/}}
 {{- define "kaas.principalKeys" -}}
-tls:
-  ssl.principal.mapping.rules: DEFAULT
-oauth:
-  sasl.oauthbearer.sub.claim.name: sub
-  kaas.sasl.oauthbearer.principal.prefixes: ""
+{{- if eq . "tls" }}
+ssl.principal.mapping.rules: {default: DEFAULT}
+{{- else if . }}
+connections.max.reauth.ms: {default: "0", field: maxSecondsWithoutReauthentication, none: 0}
+{{- end }}
+{{- if eq . "oauth" }}
+sasl.oauthbearer.sub.claim.name: {default: sub, field: userNameClaim, none: ""}
+sasl.oauthbearer.scope.claim.name: {default: scope, field: groupsClaim, none: ""}
+kaas.sasl.oauthbearer.principal.prefixes: {default: "", field: userNamePrefix, none: ""}
+kaas.sasl.oauthbearer.fallback.claim.name: {default: "", field: fallbackUserNameClaim, none: ""}
+kaas.sasl.oauthbearer.fallback.prefix: {default: "", field: fallbackUserNamePrefix, none: ""}
+kaas.sasl.oauthbearer.jwks.ca.files: {default: "", field: tlsTrustedCertificates, none: []}
+{{- end }}
 {{- end -}}
 
 {{/* settingOf takes (list BROKER LISTENER KEY), and gives the setting that wins on that listener as {key, value}, or {}. */}}
@@ -40,33 +51,36 @@ oauth:
 
 {{/* Under another name, a client would lose its ACLs, or get those of another principal. */}}
 {{- define "kaas.checkPrincipals" -}}
-{{- range $set := (include "kaas.installedBrokers" . | fromYaml).sets -}}
-{{- $installed := first .spec.template.spec.containers -}}
+{{- range $release := .Previous.releases -}}
+{{- $installed := .brokers.container -}}
 {{- $wanted := include "kaas.wantedBroker" $ | fromYaml -}}
 {{- range $listener := (include "kaas.listeners" $ | fromYaml).listeners -}}
-{{- range $key, $default := dig .login dict (include "kaas.principalKeys" $ | fromYaml) -}}
+{{- range $key, $setting := include "kaas.principalKeys" .login | fromYaml -}}
 {{- $old := include "kaas.settingOf" (list $installed $listener.name $key) | fromYaml -}}
 {{- $new := include "kaas.settingOf" (list $wanted $listener.name $key) | fromYaml -}}
 {{- $vanished := or (not $new) (and (eq $new.key $key) (ne (toString $old.key) $key)) -}}
-{{- if and $old.value $vanished (ne $old.value (dig "value" $default $new)) }}
-The listener {{ $listener.name }} has {{ $key }}={{ $old.value }}, and without it its clients would become other principals. Pass your values again. To give it up, add
-  --set-string 'broker.config.{{ replace "." `\.` $old.key }}={{ dig "value" $default $new | replace "," `\,` }}'
+{{- $stated := and .field (not (include "kaas.lacks" (list $listener.authentication .field))) -}}
+{{- if and $old.value $vanished (not $stated) (ne $old.value (dig "value" .default $new)) }}
+The listener {{ $listener.name }} has {{ $key }}={{ $old.value }}, and without it its clients would be authenticated differently. Pass your values again. To give it up,
+{{- if .field }} set its authentication.{{ .field }} to {{ toJson .none }}.{{ else }} add
+  --set-string 'broker.config.{{ replace "." `\.` $old.key }}={{ dig "value" .default $new | replace "," `\,` }}'
+{{- end }}
 {{ end -}}
 {{- end -}}
-{{- include "kaas.checkClientCa" (list $ $set $listener) -}}
+{{- include "kaas.checkClientCa" (list $release.brokers $listener) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
 
-{{/* checkClientCa takes (list $ INSTALLED-SET LISTENER). Without its clientCa, a listener trusts the operator's CA instead. */}}
+{{/* checkClientCa takes (list PREVIOUS-BROKERS LISTENER). Without its clientCa, a listener trusts the operator's CA instead. */}}
 {{- define "kaas.checkClientCa" -}}
-{{- $set := index . 1 -}}
-{{- $listener := index . 2 -}}
+{{- $brokers := first . -}}
+{{- $listener := last . -}}
 {{- if and (eq $listener.login "tls") (not $listener.authentication.clientCa) -}}
-{{- range $set.spec.template.spec.volumes -}}
+{{- range $brokers.volumes -}}
 {{- if eq .name (print "client-ca-" $listener.name) -}}
 {{- $secret := or (.secret).secretName (first .projected.sources).secret.name -}}
-{{- if ne $secret (print $set.metadata.name "-clients-ca-cert") }}
+{{- if ne $secret (print $brokers.name "-clients-ca-cert") }}
 The listener {{ $listener.name }} trusts the CA in the Secret {{ $secret }}, and these values lack its clientCa. Pass your values again. To trust only the operator's CA, give it authentication.clientCa: {secretName: {{ $listener.clientCa.secretName }}}.
 {{ end -}}
 {{- end -}}
@@ -76,7 +90,7 @@ The listener {{ $listener.name }} trusts the CA in the Secret {{ $secret }}, and
 
 {{/* Without an authorizer, brokers withhold the credentials of each KafkaUser with ACLs. That must not surprise its clients. */}}
 {{- define "kaas.checkUnenforcedACLs" -}}
-{{- if and .Values.operator.enabled (kindIs "invalid" (.Values.users).allowUnenforcedACLs) -}}
+{{- if and (ne .Values.operator.enabled false) (kindIs "invalid" (.Values.users).allowUnenforcedACLs) -}}
 {{- $protections := include "kaas.wantedBroker" . | fromYaml | include "kaas.protectionsOf" | fromYaml -}}
 {{- if and $protections.authentication (not $protections.acls) -}}
 {{- $cutOff := "" -}}

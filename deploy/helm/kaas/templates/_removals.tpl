@@ -1,6 +1,6 @@
 {{/*
 A protection is removed only by an explicit value, never by a missing one. These checks compare the values with the
-installed objects, so they also hold for an upgrade from a release whose brokers store no protections.
+previous release, so they also hold for an upgrade from a release whose brokers store no protections.
 */}}
 
 {{/* variablesOf takes a container's env, and gives {NAME: VALUE}. A variable from a Secret or ConfigMap has the value "?". */}}
@@ -34,11 +34,17 @@ installed objects, so they also hold for an upgrade from a release whose brokers
 {{- toJson $found -}}
 {{- end -}}
 
+{{/* unconfirmed takes (list BROKER PROTECTIONS), and is not empty if kaas.remove.protections lacks one of them. */}}
+{{- define "kaas.unconfirmed" -}}
+{{- $allowed := (include "kaas.variablesOf" (first .).env | fromYaml).KAAS_REMOVE_PROTECTIONS | toString | nospace | splitList "," -}}
+{{- range last . }}{{ if not (has . $allowed) }}true{{ end }}{{ end -}}
+{{- end -}}
+
 {{/* This is the rule by which a broker refuses to start: see docs/security/protections.md. */}}
 {{- define "kaas.checkProtections" -}}
-{{- range (include "kaas.installedBrokers" . | fromYaml).sets -}}
+{{- range .Previous.releases -}}
 {{- $wanted := include "kaas.wantedBroker" $ | fromYaml -}}
-{{- $old := include "kaas.protectionsOf" (first .spec.template.spec.containers) | fromYaml -}}
+{{- $old := include "kaas.protectionsOf" .brokers.container | fromYaml -}}
 {{- $new := include "kaas.protectionsOf" $wanted | fromYaml -}}
 {{- $lost := list -}}
 {{- range $protection := list "tls" "authentication" -}}
@@ -50,11 +56,8 @@ installed objects, so they also hold for an upgrade from a release whose brokers
 {{- end -}}
 {{- end -}}
 {{- if and $old.acls (not $new.acls) }}{{ $lost = append $lost "acls" }}{{ end -}}
-{{- $allowed := (include "kaas.variablesOf" $wanted.env | fromYaml).KAAS_REMOVE_PROTECTIONS | toString | nospace | splitList "," -}}
-{{- $refused := false -}}
-{{- range $lost }}{{ $refused = or $refused (not (has . $allowed)) }}{{ end -}}
-{{- if $refused }}
-This upgrade would remove these protections from the cluster: {{ join ", " $lost }}. Pass your values again, with --values or --reset-then-reuse-values. To remove them on purpose, add
+{{- if include "kaas.unconfirmed" (list $wanted $lost) }}
+These values would remove these protections from the cluster: {{ join ", " $lost }}. Pass your values again, with --values or, in an upgrade, --reset-then-reuse-values. To remove them on purpose, add
   --set 'broker.config.kaas\.remove\.protections={{ join `\,` $lost }}'
 {{ end -}}
 {{- end -}}
@@ -95,8 +98,8 @@ This upgrade would remove these protections from the cluster: {{ join ", " $lost
 {{- end -}}
 
 {{- define "kaas.checkRetention" -}}
-{{- range (include "kaas.installedBrokers" . | fromYaml).sets -}}
-{{- $before := include "kaas.variablesOf" (first .spec.template.spec.containers).env | fromYaml -}}
+{{- range .Previous.releases -}}
+{{- $before := include "kaas.variablesOf" .brokers.container.env | fromYaml -}}
 {{- $after := include "kaas.variablesOf" (include "kaas.wantedBroker" $ | fromYaml).env | fromYaml -}}
 {{- range include "kaas.retentions" $ | fromYamlArray -}}
 {{- $old := include "kaas.retentionIn" (list . $before) | fromYaml -}}
@@ -109,62 +112,5 @@ The brokers have {{ $old.key }}={{ $old.value }}, and without it they would dele
   --set-string 'broker.config.{{ replace "." `\.` $old.key }}={{ replace "," `\,` (toString $old.value) }}'
 {{ end -}}
 {{- end -}}
-{{- end -}}
-{{- end -}}
-
-{{/* checkMissing takes (list $ PATH INSTALLED DEFAULT), for a value whose default in values.yaml is null. */}}
-{{- define "kaas.checkMissing" -}}
-{{- $value := (first .).Values.AsMap -}}
-{{- range splitList "." (index . 1) }}{{ $value = index (default dict $value) . }}{{ end -}}
-{{- if and (index . 2) (kindIs "invalid" $value) }}
-The release has {{ index . 1 }}: {{ index . 2 }}, and these values lack it. Pass your values again. To give it up, set it to {{ index . 3 }}.
-{{ end -}}
-{{- end -}}
-
-{{/* The values that protect data, access or credentials, and that no broker stores. */}}
-{{- define "kaas.checkMissingValues" -}}
-{{- range (include "kaas.installedBrokers" . | fromYaml).sets -}}
-{{- $broker := include "kaas.variablesOf" (first .spec.template.spec.containers).env | fromYaml -}}
-{{- $keep := default "0" $broker.KAAS_KEEP_DELETED -}}
-{{- include "kaas.checkMissing" (list $ "topics.keepDeleted" (and (gt (include "kaas.millis" (list $keep 1) | int64) 86400000) $keep) "24h") -}}
-{{- include "kaas.checkMissing" (list $ "topics.gitWins" $broker.KAAS_GIT_WINS "false") -}}
-{{- include "kaas.checkMissing" (list $ "users.allowClusterAccess" (and $broker.KAAS_RESTRICT_USERS "false") "true") -}}
-{{- if not (include "kaas.variablesOf" (include "kaas.wantedBroker" $ | fromYaml).env | fromYaml).KAAS_MIRROR_ALLOWED_NETWORKS -}}
-{{- include "kaas.checkMissing" (list $ "mirrors.allowedNetworks" $broker.KAAS_MIRROR_ALLOWED_NETWORKS "[]") -}}
-{{- end -}}
-{{- $teams := list -}}
-{{- range (lookup "v1" "ConfigMap" $.Release.Namespace (printf "%s-teams" .metadata.name) | dig "data" "teams.json" "{}" | fromJson).teams -}}
-{{- $teams = append $teams .namespace -}}
-{{- end -}}
-{{- include "kaas.checkMissing" (list $ "teams" $teams "[]") -}}
-{{- end -}}
-{{- if .Release.IsUpgrade -}}
-{{- with lookup "apps/v1" "Deployment" .Release.Namespace (include "kaas.operatorName" .) -}}
-{{- $operator := include "kaas.variablesOf" (first .spec.template.spec.containers).env | fromYaml -}}
-{{- include "kaas.checkMissing" (list $ "operator.clusterCa.existingSecret" $operator.KAAS_CLUSTER_CA_SECRET `""`) -}}
-{{- include "kaas.checkMissing" (list $ "operator.clientsCa.existingSecret" $operator.KAAS_CLIENTS_CA_SECRET `""`) -}}
-{{- end -}}
-{{- with lookup "batch/v1" "CronJob" .Release.Namespace (include "kaas.backupName" .) -}}
-{{- include "kaas.checkMissing" (list $ "backup.schedule" (quote .spec.schedule) `""`) -}}
-{{- if ($.Values.backup).schedule -}}
-{{- $arguments := (first .spec.jobTemplate.spec.template.spec.containers).args -}}
-{{- include "kaas.checkMissing" (list $ "backup.exportSecrets" (and (has "--skip-secrets" $arguments) "false") "true") -}}
-{{- $host := regexFind "--host [^ ]+" (join " " $arguments) | trimPrefix "--host " -}}
-{{- include "kaas.checkMissing" (list $ "backup.host" (and (ne $host (include "kaas.backup" $ | fromYaml).host) $host) `""`) -}}
-{{- include "kaas.checkKeptBackups" (list $ $arguments) -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-
-{{/* checkKeptBackups takes (list $ ARGUMENTS) of the installed CronJob. Without any --keep flag, it keeps every backup. */}}
-{{- define "kaas.checkKeptBackups" -}}
-{{- $root := first . -}}
-{{- $flags := join " " (last .) -}}
-{{- range $period, $default := dict "last" "0" "hourly" "0" "daily" "7" "weekly" "4" "monthly" "0" "within" "48h" -}}
-{{- $old := regexFind (printf "--keep-%s [^ ]+" $period) $flags | splitList " " | last -}}
-{{- $more := and $old (gt (include "kaas.millis" (list $old 1) | int64) (include "kaas.millis" (list $default 1) | int64)) -}}
-{{- $keepsAll := and (not (contains "--keep-" $flags)) (has $period (list "daily" "weekly")) -}}
-{{- include "kaas.checkMissing" (list $root (print "backup.keep." $period) (or (and $more $old) (and $keepsAll "0")) $default) -}}
 {{- end -}}
 {{- end -}}

@@ -23,7 +23,7 @@ because fullnameOverride may have changed their name.
 {{- dict "sets" $sets | toYaml -}}
 {{- end -}}
 
-{{/* Brokers would start as a new cluster on another claim. A volume may leave the pool: it is drained before. */}}
+{{/* Brokers would start as a new cluster on another claim, and the topics of a volume that leaves the pool would fail. */}}
 {{- define "kaas.checkClaimChange" -}}
 {{- $wanted := dict "data" (list (include "kaas.dataClaim" .) "storage.existingClaim") -}}
 {{- if or .Values.storage.controlPlane.enabled .Values.storage.controlPlane.move -}}
@@ -36,14 +36,21 @@ because fullnameOverride may have changed their name.
 {{- $_ := set $wanted "remote-storage" (list . "remoteStorage.existingClaim") -}}
 {{- end -}}
 {{- $allowed := default list .Values.storage.replaceClaims -}}
+{{- $extra := list -}}
+{{- range .Values.broker.extraVolumes }}{{ $extra = append $extra .name }}{{ end -}}
 {{- $replaced := list -}}
-{{- range (include "kaas.installedBrokers" . | fromYaml).sets -}}
-{{- range .spec.template.spec.volumes -}}
+{{- range .Previous.releases -}}
+{{- range .brokers.volumes -}}
 {{- $old := (.persistentVolumeClaim).claimName -}}
 {{- with get $wanted .name -}}
 {{- if and $old (ne $old (first .)) (not (has $old $allowed)) -}}
 {{- $replaced = append $replaced $old }}
 This upgrade would replace the volume claim {{ $old }} with {{ first . }}, and the brokers would lose its data. To keep it, set {{ last . }} to {{ $old }}.
+{{- end -}}
+{{- else -}}
+{{- if and $old (hasPrefix "vol-" .name) (not (has $old $allowed)) (not (has .name $extra)) -}}
+{{- $replaced = append $replaced $old }}
+storage.pool lacks the volume {{ trimPrefix "vol-" .name }}, and the brokers would lose the data of its claim {{ $old }}. Pass your values again.
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -58,8 +65,8 @@ Check fullnameOverride and nameOverride too, which name the claims. If the chang
 {{- define "kaas.checkRemoteChange" -}}
 {{- $remote := include "kaas.remoteStorage" . | fromYaml -}}
 {{- $new := default (include "kaas.remoteURLIn" .Values.broker.extraEnv) $remote.url -}}
-{{- range (include "kaas.installedBrokers" . | fromYaml).sets -}}
-{{- $broker := first .spec.template.spec.containers -}}
+{{- range .Previous.releases -}}
+{{- $broker := .brokers.container -}}
 {{- $old := include "kaas.remoteURLIn" $broker.env -}}
 {{- $secret := ((last (default list $broker.envFrom)).secretRef).name -}}
 {{- $change := "" -}}
@@ -103,7 +110,9 @@ Brokers run only at format level 5, and the values ask for {{ $setting }}. Remov
 {{- range (include "kaas.installedBrokers" . | fromYaml).sets -}}
 {{- $level := lookup "kaas.rs/v1alpha1" "KafkaCluster" $.Release.Namespace .metadata.name | dig "status" "formatLevel" 5 | int -}}
 {{- if and (lt $level 5) (or .spec.replicas (.status).replicas) }}
-The cluster has format level {{ $level }}, and these brokers run only at level 5. First upgrade with the installed chart and image and --set broker.formatLevel=5, until `kubectl get kafkacluster -o wide` shows it. Or stop all brokers first, and the new ones raise the level:
+The cluster has format level {{ $level }}, and these brokers run only at level 5. First raise it with the installed chart, and wait until `kubectl get kafkacluster -o wide` shows it:
+  helm upgrade {{ $.Release.Name }} INSTALLED_CHART --namespace {{ $.Release.Namespace }} --reuse-values --set broker.formatLevel=5
+Or stop all brokers first, and the new ones raise the level:
   kubectl scale --namespace {{ $.Release.Namespace }} statefulset/{{ .metadata.name }} --replicas 0
 {{ end -}}
 {{- end -}}

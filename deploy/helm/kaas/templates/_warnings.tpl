@@ -16,11 +16,11 @@ WARNING: remoteStorage.replaceUrl names the current store, so Helm would accept 
 
 {{ end -}}
 {{- range (include "kaas.secretNamespaces" . | fromYaml).missing -}}
-WARNING: the namespace {{ . }} of users.secretNamespaces does not exist or is being deleted, so it gets no Secrets. Create it and run `helm upgrade`.
+WARNING: the namespace {{ . }} of users.secretNamespaces does not exist or is being deleted, so it gets no Secrets. Create it and run `helm upgrade` with your values.
 
 {{ end -}}
 {{- range (include "kaas.teamNamespaces" . | fromYaml).missing -}}
-WARNING: the namespace {{ . }} of teams does not exist or is being deleted, so kaas cannot read it. Create it and run `helm upgrade`.
+WARNING: the namespace {{ . }} of teams does not exist or is being deleted, so kaas cannot read it. Create it and run `helm upgrade` with your values.
 
 {{ end -}}
 {{- range $team := .Values.teams -}}

@@ -37,7 +37,7 @@ rules:
     resources: [kafkausers/status]
     verbs:
       - patch # say whether a user's rules are as its resource declares
-  {{- if .Values.operator.enabled }}
+  {{- if ne .Values.operator.enabled false }}
   - apiGroups: [""]
     resources: [secrets]
     # These are v1alpha1.CredentialsSecrets.
@@ -87,7 +87,7 @@ rules:
     resourceNames: [{{ quote $name }}]
     verbs:
       - get # pace a rolling update
-  {{- if .Values.operator.enabled }}
+  {{- if ne .Values.operator.enabled false }}
   - apiGroups: [kaas.rs]
     resources: [kafkaclusters]
     resourceNames: [{{ quote $name }}]

@@ -8,9 +8,9 @@ kind: StatefulSet
 metadata:
   {{- /* A new broker reads this, and delays its readiness while others wait to be replaced. */}}
   {{- $pace := dict "kaas.rs/min-ready-seconds" (toString (int $broker.minReadySeconds)) }}
-  {{- /* deploy/backup.sh reads the Secrets, and the next upgrade the namespaces. */}}
+  {{- /* deploy/backup.sh reads the Secrets, and the next upgrade the namespaces and stated values. */}}
   {{- $records := dict "kaas.rs/declared-replicas" $scale.declared "kaas.rs/secrets" (include "kaas.namedSecrets" .)
-    "kaas.rs/trusted-namespaces" (include "kaas.admittedNamespaces" .) }}
+    "kaas.rs/trusted-namespaces" (include "kaas.admittedNamespaces" .) "kaas.rs/stated-values" (include "kaas.statedValues" .) }}
   {{- include "kaas.metadata" (list . $name (merge $records $pace)) | nindent 2 }}
 spec:
   {{- with $scale.replicas }}

@@ -1,4 +1,4 @@
-{{- if .Values.operator.enabled }}
+{{- if ne .Values.operator.enabled false }}
 # The operator creates the Services, routes and certificates of these listeners.
 apiVersion: kaas.rs/v1alpha1
 kind: KafkaCluster

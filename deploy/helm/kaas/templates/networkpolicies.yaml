@@ -43,7 +43,7 @@ spec:
     {{- with $metrics }}
     - {{ toJson . }}
     {{- end }}
-{{- if .Values.operator.enabled }}
+{{- if ne .Values.operator.enabled false }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -1,6 +1,6 @@
 {{- $name := include "kaas.operatorName" . -}}
 {{- $account := include "kaas.operatorServiceAccountName" . -}}
-{{- if and .Values.operator.enabled .Values.operator.serviceAccount.create }}
+{{- if and (ne .Values.operator.enabled false) .Values.operator.serviceAccount.create }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -8,7 +8,7 @@ metadata:
 # Only the operator's pods ask for a token.
 automountServiceAccountToken: false
 {{- end }}
-{{- if and .Values.operator.enabled .Values.rbac.create }}
+{{- if and (ne .Values.operator.enabled false) .Values.rbac.create }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

@@ -2,7 +2,7 @@
 {{- range (include "kaas.listeners" . | fromYaml).listeners -}}
 {{- if .configuration.preferredNodePortAddressType }}{{ $needed = true }}{{ end -}}
 {{- end -}}
-{{- if and $needed .Values.operator.enabled .Values.rbac.create }}
+{{- if and $needed (ne .Values.operator.enabled false) .Values.rbac.create }}
 {{- $name := printf "%s-nodes.%s" (include "kaas.fullname" .) .Release.Namespace }}
 {{- $metadata := omit (include "kaas.metadata" (list . $name dict) | fromYaml) "namespace" }}
 # The operator's only right outside of its namespace, for preferredNodePortAddressType.

@@ -1,4 +1,4 @@
-{{- if and .Values.operator.enabled .Values.rbac.create }}
+{{- if and (ne .Values.operator.enabled false) .Values.rbac.create }}
 {{- /* Releases in several namespaces can copy Secrets into the same one. */}}
 {{- $name := printf "%s.%s" (include "kaas.operatorName" .) .Release.Namespace }}
 {{- $namespaces := include "kaas.secretNamespaces" . | fromYaml }}

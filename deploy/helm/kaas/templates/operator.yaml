@@ -1,5 +1,5 @@
 {{- $operator := .Values.operator -}}
-{{- if $operator.enabled }}
+{{- if ne $operator.enabled false }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -53,9 +53,9 @@ spec:
             - name: KAAS_CLUSTER_NAME
               value: {{ include "kaas.fullname" . }}
             - name: KAAS_SECRET_PREFIX
-              value: {{ $operator.secretPrefix | quote }}
+              value: {{ default "" $operator.secretPrefix | quote }}
             - name: KAAS_PASSWORD_OVERLAP
-              value: {{ $operator.passwordOverlap | quote }}
+              value: {{ default "1h" $operator.passwordOverlap | quote }}
             {{- if include "kaas.restrictsUsers" . }}
             - name: KAAS_RESTRICT_USERS
               value: "true"

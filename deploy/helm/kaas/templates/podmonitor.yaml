@@ -1,7 +1,7 @@
 {{- with .Values.observability.podMonitor }}
 {{- if and .enabled ($.Capabilities.APIVersions.Has "monitoring.coreos.com/v1") }}
 {{- $monitors := list (dict "name" "kaas.fullname" "selector" "kaas.selectorLabels" "port" "health") }}
-{{- if $.Values.operator.enabled }}
+{{- if ne $.Values.operator.enabled false }}
 {{- $monitors = append $monitors (dict "name" "kaas.operatorName" "selector" "kaas.operatorSelectorLabels" "port" "metrics") }}
 {{- end }}
 {{- $labels := .labels }}

@@ -10,7 +10,7 @@ data:
 {{- $rules := include "kaas.teamRules" . | fromYaml }}
 {{- /* The brokers' Role has one name in every release, so Helm refuses a second cluster for a namespace. */}}
 {{- $roles := list (dict "name" "kaas-broker" "account" (include "kaas.serviceAccountName" .) "rules" $rules.brokers) }}
-{{- if .Values.operator.enabled }}
+{{- if ne .Values.operator.enabled false }}
 {{- $roles = append $roles (dict "name" "kaas-team-operator" "account" (include "kaas.operatorServiceAccountName" .) "rules" $rules.operator) }}
 {{- end }}
 {{- $backup := include "kaas.backup" . | fromYaml }}

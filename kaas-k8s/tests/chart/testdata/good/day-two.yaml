@@ -5,12 +5,12 @@
 # expect NetworkPolicy/kaas-brokers {{ range (index .spec.ingress 1).ports }}{{ .port }} {{ end }} = 9099 peers
 # expect ClusterRoleBinding/kaas-rack.kafka {{ range .subjects }}{{ .name }}{{ end }} = kaas
 # expect StatefulSet/kaas {{ range .spec.template.spec.initContainers }}{{ .name }}:{{ .securityContext.readOnlyRootFilesystem }} {{ end }} = check-release:true first:true second:false
-# expect PersistentVolumeClaim/kaas-data {{ range .metadata.annotations }}{{ . }} {{ end }} = Prune=false,Delete=false daily keep true disabled
-# expect PersistentVolumeClaim/kaas-cluster {{ range .metadata.annotations }}{{ . }} {{ end }} = Prune=false,Delete=false hourly keep true disabled
-# expect PersistentVolumeClaim/kaas-vol-bulk {{ range .metadata.annotations }}{{ . }} {{ end }} = Delete=false,Prune=false,Replace=false daily keep true disabled
+# expect PersistentVolumeClaim/kaas-data {{ range .metadata.annotations }}{{ . }} {{ end }} = Prune=false,Delete=false daily keep true true disabled
+# expect PersistentVolumeClaim/kaas-cluster {{ range .metadata.annotations }}{{ . }} {{ end }} = Prune=false,Delete=false hourly keep true true disabled
+# expect PersistentVolumeClaim/kaas-vol-bulk {{ range .metadata.annotations }}{{ . }} {{ end }} = Delete=false,Prune=false,Replace=false daily keep true true disabled
 # expect PrometheusRule/kaas {{ range (index .spec.groups 1).rules }}{{ if eq .alert "KaasVolumeAlmostFull" }}{{ .expr }} {{ .for }} {{ .labels }}{{ end }}{{ end }} = min by (job, namespace, volume) (kaas_log_dir_usable_bytes{namespace="kafka", pod=~"kaas-[0-9]+"} / kaas_log_dir_total_bytes{namespace="kafka", pod=~"kaas-[0-9]+"}) < 0.25 5m map[kaas_release:kafka/kaas severity:critical team:streaming]
 # expect PrometheusRule/kaas {{ range (index .spec.groups 1).rules }}{{ if eq .alert "KaasTransactionHangs" "KaasRecordsRewritten" }}{{ .expr }} {{ .labels }}{{ end }}{{ end }} = kaas_transactions_oldest_age_seconds{namespace="kafka", pod=~"kaas-[0-9]+"} > 2592000 map[kaas_release:kafka/kaas severity:warning team:streaming]
-# expect PrometheusRule/kaas {{ range (index .spec.groups 0).rules }}{{ .labels }} {{ end }} = map[kaas_release:kafka/kaas] map[kaas_release:kafka/kaas]
+# expect PrometheusRule/kaas {{ range (index .spec.groups 0).rules }}{{ .labels }} {{ end }} = map[kaas_release:kafka/kaas] map[kaas_release:kafka/kaas] map[kaas_release:kafka/kaas]
 listeners:
   - {name: outside, port: 9094, type: nodeport}
 networkPolicy: {enabled: true}
