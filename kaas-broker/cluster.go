@@ -2,15 +2,17 @@ package broker
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/control"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/status/observe"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/brokerconfig"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/protection"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
 // openCluster returns when the broker knows its place in the cluster, and has its journal.
@@ -18,8 +20,6 @@ import (
 func (b *Broker) openCluster(ctx context.Context) (err error) {
 	b.catalog = catalog.New()
 	b.follower = catalog.NewFollower(b.catalog, b.settings.Resolve)
-	b.statusPage.Settings = observe.ServeSettings(b.settings.Values)
-	b.statusPage.Protections = http.HandlerFunc(b.serveProtections)
 	b.cluster, err = cluster.Open(ctx, cluster.Options{
 		Options: control.Options{
 			Config: b.config, Stores: b.stores, Catalog: b.catalog, Policies: b.policies, Settings: b.settings,
@@ -30,7 +30,7 @@ func (b *Broker) openCluster(ctx context.Context) (err error) {
 		},
 		Load:     b.traffic.Load.Latest,
 		Follower: b.follower, Advertised: b.advertised, Listen: b.options.Listen, Dial: b.options.Dial, Fenced: b.fenced,
-		StatusService: b.statusPage.PeerHandler, Unstored: reportUnstored(b.observed.Problems), CheckPlatform: b.options.CheckPlatform,
+		StatusRoutes: b.statusRoutes(), Unstored: reportUnstored(b.observed.Problems), CheckPlatform: b.options.CheckPlatform,
 		Outside: b.outside, Appender: &b.appender, Changes: &b.changes, SuccessorPending: b.options.SuccessorPending,
 	})
 	if err != nil {
@@ -39,6 +39,19 @@ func (b *Broker) openCluster(ctx context.Context) (err error) {
 	b.policies.Follow(b.settings.WarnOfIgnored(b.log))
 	b.startJournal(ctx)
 	return nil
+}
+
+// statusRoutes answer what other brokers ask about this one.
+func (b *Broker) statusRoutes() []peercall.Route {
+	return append(b.statusPage.Routes(),
+		b.observed.Problems.Route(),
+		brokerconfig.SharedMethod.Serve(func(context.Context, peercall.None) (map[string]brokerconfig.SharedValue, error) {
+			return brokerconfig.Shared(b.settings.Values()), nil
+		}),
+		protection.Method.Serve(func(context.Context, peercall.None) (policy.Protections, error) {
+			return protection.Of(b.config), nil
+		}),
+	)
 }
 
 func reportUnstored(board *problems.Board) func(bool) {

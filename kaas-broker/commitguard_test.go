@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -16,7 +17,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/commitguard"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
@@ -216,7 +216,9 @@ func (r lastRelease) PeerClient() *http.Client           { return &http.Client{T
 func (r lastRelease) RoundTrip(request *http.Request) (*http.Response, error) {
 	recorder := httptest.NewRecorder()
 	if strings.HasSuffix(request.URL.Path, "/check") {
-		peerjson.Write(recorder, r.damaged)
+		recorder.Header().Set("Content-Type", "application/json")
+		recorder.Body.WriteString(strconv.FormatBool(r.damaged))
+		recorder.WriteHeader(http.StatusOK)
 	} else {
 		recorder.WriteHeader(http.StatusNotFound)
 	}

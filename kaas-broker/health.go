@@ -14,7 +14,7 @@ import (
 var ErrSettling = cluster.ErrSettling
 
 func (b *Broker) openHealth(ctx context.Context) error {
-	b.statusPage = &statuspage.Page{Off: b.config.Health.Address == "" || !b.config.Health.StatusPage, Problems: b.observed.Problems}
+	b.statusPage = &statuspage.Page{Off: b.config.Health.Address == "" || !b.config.Health.StatusPage}
 	if b.config.Health.Address == "" {
 		return nil
 	}

@@ -2,9 +2,7 @@ package broker
 
 import (
 	"context"
-	"net/http"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/protection"
 )
 
@@ -24,9 +22,4 @@ func (b *Broker) admitSettings(context.Context) error {
 	b.options.Config = admitted
 	b.observed.Problems.Set("protections", warnings)
 	return nil
-}
-
-// serveProtections tells the active controller which protections this broker has.
-func (b *Broker) serveProtections(w http.ResponseWriter, _ *http.Request) {
-	peerjson.Write(w, protection.Of(b.config))
 }

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"net"
-	"net/http"
 	"time"
 
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/wakeup"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/control"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
@@ -54,8 +54,8 @@ type Options struct {
 	SuccessorPending func(ctx context.Context, apart time.Duration) bool
 	// Load returns the latest measurement of this broker's load, or nil.
 	Load func() *active.Load
-	// StatusService returns the handler that gives other brokers this one's part of the status page.
-	StatusService func() (path string, handler http.Handler)
+	// StatusRoutes give other brokers this one's problems, settings and part of the status page.
+	StatusRoutes []peercall.Route
 }
 
 // Cluster is what the rest of a broker needs to know of the mode that it runs in.

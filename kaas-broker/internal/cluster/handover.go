@@ -4,27 +4,24 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/fitness"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-// candidatePath says in rankHeader how well the broker could take over as active controller.
-const candidatePath = "/kaas.cluster.v1/candidate"
+// rankMethod says how well a broker could take over as active controller.
+const rankMethod peercall.Method[rankRequest, fitness.Rank] = "/kaas.peer.v1/rank"
 
-// rankHeader has the fitness.Rank of a possible successor.
-const rankHeader = "Kaas-Rank"
-
-// withoutPlatform is the query of a broker that has no Options.CheckPlatform, and so does not
-// require a candidate to have one.
-const withoutPlatform = "platform=none"
+type rankRequest struct {
+	// Platform means that the caller has Options.CheckPlatform, and requires a successor to have it.
+	Platform bool `json:"platform"`
+}
 
 const (
 	platformInterval = 5 * time.Second
@@ -189,38 +186,17 @@ func (h *handover) hasCandidate(ctx context.Context, own fitness.Rank) bool {
 
 // rankOf is fitness.Barred for a broker that cannot be a successor.
 func (h *handover) rankOf(ctx context.Context, address string) fitness.Rank {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+address+candidatePath, nil)
+	rank, err := rankMethod.Call(ctx, h.PeerClient(), address, rankRequest{Platform: h.options.CheckPlatform != nil})
 	if err != nil {
 		return fitness.Barred
 	}
-	if h.options.CheckPlatform == nil {
-		request.URL.RawQuery = withoutPlatform
-	}
-	response, err := h.peers.http.Load().Do(request)
-	if err != nil {
-		return fitness.Barred
-	}
-	_ = response.Body.Close()
-	return readRank(response)
+	return rank
 }
 
-func readRank(response *http.Response) fitness.Rank {
-	if rank, err := strconv.ParseInt(response.Header.Get(rankHeader), 10, 32); err == nil {
-		return fitness.Rank(rank)
+func (h *handover) answerRank(_ context.Context, r rankRequest) (fitness.Rank, error) {
+	fit, steady := h.options.Stores.Volumes.Fitness(), h.steady.Load()
+	if !fit.Successor || steady == nil || (r.Platform && h.options.CheckPlatform == nil) {
+		return fitness.Barred, nil
 	}
-	return fitness.Barred
-}
-
-// ServeHTTP answers candidatePath.
-func (h *handover) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	rank, fit, steady := fitness.Barred, h.options.Stores.Volumes.Fitness(), h.steady.Load()
-	if fit.Successor && steady != nil && (h.options.CheckPlatform != nil || r.URL.RawQuery == withoutPlatform) {
-		rank = max(fit.Rank, *steady)
-	}
-	writeRank(w, rank)
-}
-
-func writeRank(w http.ResponseWriter, rank fitness.Rank) {
-	w.Header().Set(rankHeader, strconv.Itoa(int(rank)))
-	w.WriteHeader(http.StatusNoContent)
+	return max(fit.Rank, *steady), nil
 }

@@ -5,13 +5,15 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-controller/election"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
+// hintMethod returns the active controller that a broker knows, or nil.
+const hintMethod peercall.Method[peercall.None, *election.Controller] = "/kaas.peer.v1/controller"
+
 const (
-	hintPath     = "/kaas.peer.v1/controller"
 	hintInterval = time.Second
 	// staleView is after how long without a listing of the cluster directory the peers are asked.
 	staleView = 3 * time.Second
@@ -38,11 +40,11 @@ func (h *controllerHint) current() (election.Controller, bool) {
 // inUse reports whether only a peer has shown the controller. This broker could take no partition then.
 func (h *controllerHint) inUse() bool { return h.latest.Load() != nil }
 
-func (h *controllerHint) answer(context.Context, struct{}) *election.Controller {
+func (h *controllerHint) answer(context.Context, peercall.None) (controller *election.Controller, _ error) {
 	if c, known := h.membership.election.Controller(); known {
-		return &c
+		controller = &c
 	}
-	return nil
+	return controller, nil
 }
 
 // follow asks one peer after another while this broker has no session, until ctx ends.
@@ -60,7 +62,7 @@ func (h *controllerHint) follow(ctx context.Context) {
 func (h *controllerHint) ask(ctx context.Context, address string) {
 	ctx, cancel := context.WithTimeout(ctx, hintInterval)
 	defer cancel()
-	hint, err := peerjson.Call[*election.Controller](ctx, h.membership.PeerClient(), address, hintPath, struct{}{})
+	hint, err := hintMethod.Call(ctx, h.membership.PeerClient(), address, peercall.None{})
 	if c, known := h.current(); err != nil || hint == nil || known && hint.Epoch <= c.Epoch {
 		return
 	}

@@ -6,12 +6,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
+const outageMethod peercall.Method[outageRequest, outageReport] = "/kaas.peer.v1/slot-outage"
+
 const (
-	outagePath = "/kaas.peer.v1/slot-outage"
 	// outageTimeout is what a frozen broker adds to the takeover of a coordinator partition.
 	outageTimeout = 250 * time.Millisecond
 	// The cluster directory stalls if this broker has written no quick heartbeats for minStall. A stall
@@ -54,7 +55,11 @@ func (s *slotOutages) watch(ctx context.Context) {
 	}
 }
 
-func (s *slotOutages) answer(_ context.Context, r outageRequest) (report outageReport) {
+func (s *slotOutages) answer(_ context.Context, r outageRequest) (outageReport, error) {
+	return s.report(r), nil
+}
+
+func (s *slotOutages) report(r outageRequest) (report outageReport) {
 	if plane, err := s.membership.options.DataPlane.Get(); err == nil {
 		if unanswered, led := plane.Groups.Unanswered(r.Slot, r.Epoch); led {
 			report.Unanswered = &unanswered
@@ -83,10 +88,10 @@ func (s *slotOutages) ask(ctx context.Context, slot int, epoch int32) time.Durat
 	for _, b := range brokers {
 		asking.Go(func() {
 			if b.ID == m.options.Config.BrokerID {
-				reports <- s.answer(ctx, request)
+				reports <- s.report(request)
 				return
 			}
-			report, _ := peerjson.Call[outageReport](ctx, m.PeerClient(), b.Peer, outagePath, request) // empty after an error
+			report, _ := outageMethod.Call(ctx, m.PeerClient(), b.Peer, request) // empty after an error
 			reports <- report
 		})
 	}

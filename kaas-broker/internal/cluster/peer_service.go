@@ -8,8 +8,9 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/commitguard"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/lastrelease"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peer"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peerlink"
@@ -32,17 +33,26 @@ func (m *Member) servePeers(ctx context.Context) error {
 	mux.Handle(onlyBrokers(peer.NewMirrorHandler(mirrorService{m.options})))
 	mux.Handle(onlyBrokers(peer.NewShareHandler(shareService{m.options})))
 	mux.Handle(onlyBrokers(peerlink.Path, m.peers.links))
-	mux.Handle(onlyBrokers(outagePath, peerjson.Serve(m.outages.answer)))
-	mux.Handle(onlyBrokers(commitguard.Handler(m.options.DataPlane)))
-	mux.Handle(onlyBrokers(hintPath, peerjson.Serve(m.hint.answer)))
 	mux.Handle(onlyBrokers(m.trials.Handler()))
 	format := formatService{node: m.options.Config.BrokerID, epoch: m.options.Stores.Format.Epoch, awaitClosed: service.awaitTopicClosed}
 	mux.Handle(onlyBrokers(format.handler()))
-	mux.Handle(onlyBrokers(m.options.StatusService()))
-	mux.Handle(onlyBrokers(snapshotpart.Path, snapshotpart.Handler(m.options.DataPlane.Snapshots)))
-	mux.Handle(onlyBrokers(positions.Path, positions.Handler(m.options.DataPlane)))
-	mux.Handle(onlyBrokers(candidatePath, m.handover))
-	return session.Serve(ctx, m.listener, mux, m.peers.trust.Load().ServerTLS(), m.options.Logger)
+	for _, route := range m.routes() {
+		mux.Handle(onlyBrokers(route.Path, route.Handler))
+	}
+	return session.Serve(ctx, m.listener, lastrelease.Accept(mux), m.peers.trust.Load().ServerTLS(), m.options.Logger)
+}
+
+// routes are the Connect methods that have no .proto file.
+func (m *Member) routes() []peercall.Route {
+	plane := m.options.DataPlane
+	routes := []peercall.Route{
+		outageMethod.Serve(m.outages.answer),
+		hintMethod.Serve(m.hint.answer),
+		rankMethod.Serve(m.handover.answerRank),
+		snapshotpart.Route(plane.Snapshots),
+		positions.Route(plane),
+	}
+	return slices.Concat(routes, commitguard.Routes(plane), m.options.StatusRoutes)
 }
 
 // onlyBrokers requires a broker's certificate for a service.

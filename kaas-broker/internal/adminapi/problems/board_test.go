@@ -45,9 +45,12 @@ func TestGatherIsCompleteOnlyIfAllBrokersAnswer(t *testing.T) {
 		state    assignment.BrokerState
 		complete bool
 	}{
-		"no problems":  {http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "[]") }), assignment.Alive, true},
-		"starting":     {problems.NewBoard(1), assignment.Alive, false},
-		"fenced":       {problems.NewBoard(1), assignment.Fenced, true},
+		"no problems": {http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			fmt.Fprint(w, "[]")
+		}), assignment.Alive, true},
+		"starting":     {problems.NewBoard(1).Route().Handler, assignment.Alive, false},
+		"fenced":       {problems.NewBoard(1).Route().Handler, assignment.Fenced, true},
 		"empty answer": {http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), assignment.Alive, false},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -4,24 +4,24 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
-// Path is where a Board is served on the peer port.
-const Path = "/kaas.status.v1/problems"
+const method peercall.Method[peercall.None, []declare.Problem] = "/kaas.status.v1/problems"
 
-// ServeHTTP lists the problems for another broker, which the caller must authenticate.
-func (b *Board) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
-	b.mu.Lock()
-	open := b.find != nil
-	b.mu.Unlock()
-	if !open {
-		http.Error(w, "this broker is starting", http.StatusServiceUnavailable)
-		return
-	}
-	peerjson.Write(w, b.List())
+// Route lists the problems for other brokers.
+func (b *Board) Route() peercall.Route {
+	return method.Serve(func(context.Context, peercall.None) ([]declare.Problem, error) {
+		b.mu.Lock()
+		open := b.find != nil
+		b.mu.Unlock()
+		if !open {
+			return nil, peercall.ErrStarting
+		}
+		return b.List(), nil
+	})
 }
 
 // Gather merges this broker's problems with those of the other brokers that are not fenced. complete
@@ -29,7 +29,7 @@ func (b *Board) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 func (b *Board) Gather(ctx context.Context, client *http.Client, brokers []assignment.Broker) (all []declare.Problem, complete bool) {
 	complete = true
 	lists := [][]declare.Problem{b.List()}
-	for _, a := range peerjson.GetAll[[]declare.Problem](ctx, client, b.node, brokers, Path) {
+	for _, a := range method.CallAll(ctx, client, b.node, brokers, peercall.None{}) {
 		lists = append(lists, a.Value)
 		if a.Err != nil {
 			complete = false

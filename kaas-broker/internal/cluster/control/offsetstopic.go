@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/brokerconfig"
@@ -78,7 +78,7 @@ func (t *Term) confirmSwitchedOff(ctx context.Context, began time.Time) error {
 			return fmt.Errorf("broker %d is down, and may come back with the topic switched on", b.ID)
 		}
 	}
-	for _, a := range peerjson.GetAll[map[string]brokerconfig.SharedValue](ctx, client, t.Config.BrokerID, brokers, brokerconfig.SharedPath) {
+	for _, a := range brokerconfig.SharedMethod.CallAll(ctx, client, t.Config.BrokerID, brokers, peercall.None{}) {
 		if a.Err != nil {
 			return fmt.Errorf("broker %d %w", a.Broker.ID, a.Err)
 		}

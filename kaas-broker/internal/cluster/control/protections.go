@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/protection"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
@@ -66,7 +66,7 @@ func (t *Term) peerProtections(ctx context.Context) (all []policy.Protections) {
 	case client == nil:
 		return []policy.Protections{{}}
 	}
-	for _, a := range peerjson.GetAll[policy.Protections](ctx, client, t.Config.BrokerID, t.Assignment().Brokers, protection.Path) {
+	for _, a := range protection.Method.CallAll(ctx, client, t.Config.BrokerID, t.Assignment().Brokers, peercall.None{}) {
 		all = append(all, a.Value)
 	}
 	return all

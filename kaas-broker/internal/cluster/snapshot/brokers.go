@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/snapshotpart"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
@@ -56,9 +56,9 @@ func (m *Manager) askAll(ctx context.Context, brokers []assignment.Broker, r sna
 func (m *Manager) ask(ctx context.Context, b assignment.Broker, r snapshotpart.Request) (response snapshotpart.Response, err error) {
 	r.Node = b.ID
 	if b.ID != m.Config.BrokerID {
-		response, err = peerjson.Call[snapshotpart.Response](ctx, m.Peers(), b.Peer, snapshotpart.Path, r)
+		response, err = snapshotpart.Method.Call(ctx, m.Peers(), b.Peer, r)
 	} else if plane, starting := m.DataPlane.Get(); starting != nil {
-		err = peerjson.ErrStarting
+		err = peercall.ErrStarting
 	} else {
 		response = plane.Snapshots.Serve(ctx, r)
 	}

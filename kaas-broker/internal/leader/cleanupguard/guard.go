@@ -23,7 +23,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/brokerconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
@@ -128,7 +128,7 @@ func (g *Guard) findDiffering(ctx context.Context) ([]topicconfig.Key, error) {
 	if client == nil { // a single broker; a member has its client before it leads
 		return nil, nil
 	}
-	answers := peerjson.GetAll[map[string]brokerconfig.SharedValue](ctx, client, g.options.Node, cluster.Assignment().Brokers, brokerconfig.SharedPath)
+	answers := brokerconfig.SharedMethod.CallAll(ctx, client, g.options.Node, cluster.Assignment().Brokers, peercall.None{})
 	own := brokerconfig.Shared(g.options.Values())
 	var differing []topicconfig.Key
 	for _, key := range topicconfig.CleanupKeys() {

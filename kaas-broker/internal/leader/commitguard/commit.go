@@ -14,9 +14,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/placement"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/lastrelease"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
@@ -91,9 +91,9 @@ func (g Guard) askLeaders(ctx context.Context, timeout time.Duration, r request[
 		r.Keys = slices.DeleteFunc(r.Keys, g.lacksTopic)
 	}
 	all := intact
-	for _, a := range ask(ctx, g, verdictPath, r, answerVerdict) {
-		if errors.Is(a.Err, peerjson.ErrNotServed) {
-			a.Value = g.askLastRelease(ctx, a.address, request[int64]{a.keys, r.Query})
+	for _, a := range ask(ctx, g, verdictMethod, r, answerVerdict) {
+		if errors.Is(a.Err, peercall.ErrNotServed) {
+			a.Value = g.askLastRelease(ctx, a.address, lastrelease.CheckRequest{Keys: a.keys, ProducerID: r.Query})
 		}
 		all = all.combine(a.Value)
 	}
@@ -129,29 +129,12 @@ func isDamaged(local *dataplane.Plane, k assignment.Key, producerID int64) bool 
 	return local.Partitions.TransactionDamaged(k, producerID)
 }
 
-// askLastRelease asks a broker of v0.0.10, which denies damage also in partitions that it does not
-// lead. So the assignment must show it as their leader before and after its answer.
-func (g Guard) askLastRelease(ctx context.Context, address string, r request[int64]) verdict {
-	led := g.leadsAll(address, r.Keys)
-	found, err := peerjson.Call[bool](ctx, g.Peers.PeerClient(), address, checkPath, r)
-	switch {
-	case err == nil && found:
+func (g Guard) askLastRelease(ctx context.Context, address string, r lastrelease.CheckRequest) verdict {
+	switch found, known := lastrelease.AskLeader(ctx, g.Peers, address, r); {
+	case !known:
+		return unknown
+	case found:
 		return damaged
-	case err == nil && led && g.leadsAll(address, r.Keys):
-		return intact
 	}
-	return unknown
-}
-
-func (g Guard) leadsAll(address string, keys []assignment.Key) bool {
-	a := g.Peers.Assignment()
-	return !slices.ContainsFunc(keys, func(k assignment.Key) bool {
-		leader, _, found := placement.Leader(a, k)
-		return !found || leader.Peer != address || g.peerOf(k) != address
-	})
-}
-
-// answerCheck answers a coordinator of v0.0.10, which cannot wait for a leader. It takes a producer id.
-func answerCheck(ctx context.Context, local *dataplane.Plane, r request[int64]) (found bool) {
-	return answerVerdict(ctx, local, r) == damaged
+	return intact
 }

@@ -61,7 +61,7 @@ func (g Guard) Fence(ctx context.Context, k assignment.Key, plan storage.Repair,
 	defer cancel()
 	for {
 		var failure string
-		for _, a := range ask(ctx, g, fencePath, r, answerFence) {
+		for _, a := range ask(ctx, g, fenceMethod, r, answerFence) {
 			if a.Err != nil {
 				failure = "a broker " + a.Err.Error()
 			}

@@ -12,8 +12,9 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/lastrelease"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/placement"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -24,10 +25,8 @@ import (
 )
 
 const (
-	servicePath = "/kaas.peer.v1/commit-guard/"
-	verdictPath = servicePath + "verdict"
-	checkPath   = servicePath + "check" // of v0.0.10
-	fencePath   = servicePath + "fence"
+	verdictMethod peercall.Method[request[int64], verdict]            = "/kaas.peer.v1/commit-guard/verdict"
+	fenceMethod   peercall.Method[request[fenceQuery], fenceResponse] = "/kaas.peer.v1/commit-guard/fence"
 )
 
 // Peers are the brokers of a cluster.
@@ -48,13 +47,15 @@ type Guard struct {
 	Refresh func(context.Context) error
 }
 
-// Handler serves the calls of other brokers.
-func Handler(local *dataplane.Ref) (path string, _ http.Handler) {
-	mux := http.NewServeMux()
-	mux.Handle(verdictPath, serve(local, answerVerdict))
-	mux.Handle(checkPath, serve(local, answerCheck))
-	mux.Handle(fencePath, serve(local, answerFence))
-	return servicePath, mux
+// Routes serve the calls of other brokers.
+func Routes(local *dataplane.Ref) []peercall.Route {
+	return []peercall.Route{
+		serve(local, verdictMethod, answerVerdict),
+		serve(local, fenceMethod, answerFence),
+		serve(local, lastrelease.Check, func(ctx context.Context, plane *dataplane.Plane, r lastrelease.CheckRequest) bool {
+			return answerVerdict(ctx, plane, request[int64]{r.Keys, r.ProducerID}) == damaged
+		}),
+	}
 }
 
 // request asks a broker about its partitions or slots.
@@ -63,29 +64,28 @@ type request[Q any] struct {
 	Query Q                `json:"query"`
 }
 
-type answerer[Q, R any] func(context.Context, *dataplane.Plane, request[Q]) R
+type answerer[Q, R any] func(context.Context, *dataplane.Plane, Q) R
 
-func serve[Q, R any](local *dataplane.Ref, answer answerer[Q, R]) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
+func serve[Q, R any](local *dataplane.Ref, method peercall.Method[Q, R], answer answerer[Q, R]) peercall.Route {
+	return method.Serve(func(ctx context.Context, q Q) (none R, _ error) {
 		plane, err := local.Get()
 		if err != nil {
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
-			return
+			return none, err
 		}
-		peerjson.Serve(func(ctx context.Context, q request[Q]) R { return answer(ctx, plane, q) }).ServeHTTP(w, r)
-	}
+		return answer(ctx, plane, q), nil
+	})
 }
 
 // reply is the answer of the broker at an address, which is empty for this one.
 type reply[R any] struct {
-	peerjson.Answer[R]
+	peercall.Answer[R]
 	address string
 	keys    []assignment.Key
 }
 
 // ask calls the brokers to which the keys are assigned, in parallel. An offline partition has no
 // leader to ask. This broker answers for the keys that no other live broker has.
-func ask[Q, R any](ctx context.Context, g Guard, path string, all request[Q], answer answerer[Q, R]) []reply[R] {
+func ask[Q, R any](ctx context.Context, g Guard, method peercall.Method[request[Q], R], all request[Q], answer answerer[request[Q], R]) []reply[R] {
 	byAddress := map[string][]assignment.Key{}
 	for _, k := range all.Keys {
 		address := g.peerOf(k)
@@ -101,7 +101,7 @@ func ask[Q, R any](ctx context.Context, g Guard, path string, all request[Q], an
 		if address == "" {
 			a.Value = answer(ctx, &g.Local, part)
 		} else {
-			calls.Go(func() { a.Value, a.Err = peerjson.Call[R](ctx, g.Peers.PeerClient(), address, path, part) })
+			calls.Go(func() { a.Value, a.Err = method.Call(ctx, g.Peers.PeerClient(), address, part) })
 		}
 	}
 	calls.Wait()

@@ -17,10 +17,6 @@ import (
 // Path is where a broker answers probes.
 const Path = "/kaas.peer.v1/link"
 
-// comparesHeader tells a broker of v0.0.10 that this one compares links as the active controller.
-// Without it, that broker makes itself a standby for its pauses and bad links.
-const comparesHeader = "Kaas-Compares"
-
 // DialFunc connects to host:port, as net.Dialer.DialContext does.
 type DialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
 
@@ -202,8 +198,7 @@ func (l *Links) ping(ctx context.Context, address string) (answered bool) {
 }
 
 // ServeHTTP serves Path. Its caller must authenticate the other broker.
-func (l *Links) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
-	w.Header().Set(comparesHeader, "1")
+func (l *Links) ServeHTTP(http.ResponseWriter, *http.Request) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.probed = time.Now()

@@ -143,19 +143,6 @@ func TestLinkLosesTheTimeOfItsOutages(t *testing.T) {
 	})
 }
 
-func TestAnswerTellsTheLastReleaseThatLinksAreCompared(t *testing.T) {
-	playMesh(t, func(t *testing.T, m *mesh) {
-		response, err := m.client.Head("https://" + address(target) + peerlink.Path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer response.Body.Close()
-		if response.Header.Get("Kaas-Compares") == "" {
-			t.Errorf("the headers are %v", response.Header)
-		}
-	})
-}
-
 func TestDeadBrokerStillRefuses(t *testing.T) {
 	playMesh(t, func(t *testing.T, m *mesh) {
 		m.Host(ip(target)).Kill()

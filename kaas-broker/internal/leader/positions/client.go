@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/placement"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -99,7 +98,7 @@ func (c Client) call(ctx context.Context, r request) (response, error) {
 	if peers == nil || !found || leader.ID == c.Self { // the local coordinator refuses what it does not lead
 		return serve(ctx, c.Local, r), nil
 	}
-	answer, err := peerjson.Call[response](ctx, peers, leader.Peer, Path, r)
+	answer, err := method.Call(ctx, peers, leader.Peer, r)
 	if err != nil {
 		return answer, fmt.Errorf("broker %d %w", leader.ID, err)
 	}

@@ -1,24 +1,22 @@
 // Package positions gives groups their positions in a topic that is cloned, restored or undeleted.
 // The active controller's [Client] calls the leader of each coordinator partition, which serves
-// [Handler].
+// [Route].
 package positions
 
 import (
 	"context"
 	"errors"
-	"net/http"
 
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 )
 
-// Path is where Handler is served on the peer port.
-const Path = "/kaas.positions.v1/slot"
+const method peercall.Method[request, response] = "/kaas.positions.v1/slot"
 
 // request seeds one group, or evicts members. Brokers of different releases exchange it as JSON.
 type request struct {
@@ -40,9 +38,9 @@ type response struct {
 	Waiting bool `json:"waiting,omitzero"`
 }
 
-// Handler serves the active controller. Only brokers of the cluster may reach it.
-func Handler(local *dataplane.Ref) http.Handler {
-	return peerjson.Serve(func(ctx context.Context, r request) response { return serve(ctx, local, r) })
+// Route serves the active controller.
+func Route(local *dataplane.Ref) peercall.Route {
+	return method.Serve(func(ctx context.Context, r request) (response, error) { return serve(ctx, local, r), nil })
 }
 
 func serve(ctx context.Context, local *dataplane.Ref, r request) response {

@@ -4,17 +4,16 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
 
 	"github.com/google/uuid"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// Path is where a Participant is served on the peer port.
-const Path = "/kaas.snapshot.v1/step"
+// Method has another broker's Participant take one step.
+const Method peercall.Method[Request, Response] = "/kaas.snapshot.v1/step"
 
 // Step is what the controller asks for.
 type Step string
@@ -23,7 +22,7 @@ type Step string
 const (
 	// Survey reports the leaderships, and why assigned partitions are offline. It needs no attempt.
 	Survey Step = "survey"
-	// Freeze stops the appends to all leaderships. Its value is the one that earlier releases know.
+	// Freeze stops the appends to all leaderships. Its value is the one that v0.0.10 knows.
 	Freeze Step = "hold"
 	// Release lets them go on, and reports the leaderships that were frozen. It fails if the
 	// freeze has ended by itself.
@@ -92,15 +91,14 @@ type Offline struct {
 	Reason string         `json:"reason"`
 }
 
-// Handler serves the active controller at Path. Only brokers of the cluster may reach it. participant
-// fails while the broker starts.
-func Handler(participant func() (*Participant, error)) http.Handler {
-	return peerjson.Serve(func(ctx context.Context, r Request) Response {
+// Route serves Method to the active controller. participant fails while the broker starts.
+func Route(participant func() (*Participant, error)) peercall.Route {
+	return Method.Serve(func(ctx context.Context, r Request) (Response, error) {
 		p, err := participant()
 		if err != nil {
-			return Response{Error: err.Error()}
+			return Response{}, err
 		}
-		return p.Serve(ctx, r)
+		return p.Serve(ctx, r), nil
 	})
 }
 

@@ -9,11 +9,12 @@ import (
 	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 )
 
-// SharedPath is where a broker serves the result of Shared on its peer port.
-const SharedPath = "/kaas.status.v1/settings"
+// SharedMethod returns another broker's result of Shared.
+const SharedMethod peercall.Method[peercall.None, map[string]SharedValue] = "/kaas.status.v1/settings"
 
 // SharedValue is one broker's value of a setting that must be the same on all brokers. Brokers of
 // different releases exchange it as JSON, so the form of Effective must not change.

@@ -8,12 +8,13 @@ import (
 	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
-// Path is where a broker serves the result of Of on its peer port.
-const Path = "/kaas.status.v1/protections"
+// Method returns another broker's result of Of.
+const Method peercall.Method[peercall.None, policy.Protections] = "/kaas.status.v1/protections"
 
 // ErrMissing means that a broker's settings lack a protection of its cluster.
 var ErrMissing = errors.New("the settings lack protections of this cluster")

@@ -5,35 +5,24 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/brokerconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-const (
-	// SettingsPath is where ServeSettings answers on the peer port.
-	SettingsPath = brokerconfig.SharedPath
-	// settingsGrace is longer than a dynamic change takes to reach all brokers.
-	settingsGrace = time.Second
-)
+// settingsGrace is longer than a dynamic change takes to reach all brokers.
+const settingsGrace = time.Second
 
 // sharedSettings are one broker's, by key.
 type sharedSettings = map[string]brokerconfig.SharedValue
-
-// ServeSettings returns the settings that must agree to another broker, which the caller must
-// authenticate.
-func ServeSettings(values func() config.Values) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { peerjson.Write(w, brokerconfig.Shared(values())) })
-}
 
 // CompareSettings lists the settings that differ between brokers, until ctx ends. Brokers that do
 // not answer are left out.
@@ -61,7 +50,7 @@ func (b *Broker) CompareSettings(ctx context.Context, values func() config.Value
 // differences describes the settings in which this broker and some others differ, by name.
 func (b *Broker) differences(ctx context.Context, own config.Values, others ...assignment.Broker) map[string]string {
 	all, messages := map[int32]sharedSettings{}, map[string]string{}
-	for _, a := range peerjson.GetAll[sharedSettings](ctx, b.Cluster.PeerClient(), b.Config.BrokerID, others, SettingsPath) {
+	for _, a := range brokerconfig.SharedMethod.CallAll(ctx, b.Cluster.PeerClient(), b.Config.BrokerID, others, peercall.None{}) {
 		all[a.Broker.ID] = a.Value
 	}
 	if len(all) > 0 {

@@ -3,6 +3,7 @@ package statuspage
 import (
 	"context"
 	"embed"
+	"encoding/json"
 	"errors"
 	"net/http"
 	"net/url"
@@ -10,8 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 )
 
 //go:embed assets/*.html assets/*.css assets/*.js assets/*.svg
@@ -35,12 +35,6 @@ const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 
 type Page struct {
 	// Off hides this broker's part from the others.
 	Off bool
-	// Problems is served to other brokers beside the part, also if the page is off. It may be nil.
-	Problems *problems.Board
-	// Settings is served like Problems, at observe.SettingsPath. It may be nil.
-	Settings http.Handler
-	// Protections is served like Problems, at protection.Path. It may be nil.
-	Protections http.Handler
 
 	running atomic.Pointer[caches]
 }
@@ -148,13 +142,14 @@ var queries = map[string]query{
 func (p *Page) serveQuery(w http.ResponseWriter, r *http.Request, run query) {
 	running := p.running.Load()
 	if running == nil {
-		http.Error(w, "this broker "+peerjson.ErrStarting.Error(), http.StatusServiceUnavailable)
+		http.Error(w, "this broker "+peercall.ErrStarting.Error(), http.StatusServiceUnavailable)
 		return
 	}
 	answer, err := running.answer(r.Context(), run, r.URL.Query())
 	switch {
 	case err == nil:
-		peerjson.Write(w, answer)
+		w.Header().Set("Content-Type", "application/json")
+		_ = json.NewEncoder(w).Encode(answer) // the client has gone
 	case !errors.Is(err, context.Canceled):
 		http.Error(w, err.Error(), http.StatusBadRequest)
 	}

@@ -72,8 +72,8 @@ func TestMissingPartIsExplained(t *testing.T) {
 	answer := func(h http.HandlerFunc) func(*fakeCluster) {
 		return func(c *fakeCluster) { c.brokers[2].peer = h }
 	}
-	_, off := (&Page{Off: true}).PeerHandler()
-	_, starting := new(Page).PeerHandler()
+	off := peerPort(&Page{Off: true})
+	starting := peerPort(new(Page))
 	for want, breakIt := range map[string]func(*fakeCluster){
 		"status page turned off":    answer(off.ServeHTTP),
 		"is starting":               answer(starting.ServeHTTP),

@@ -6,61 +6,54 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/protection"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/status/observe"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
 const (
-	servicePath  = "/kaas.status.v1/"
-	partPath     = servicePath + "part"
-	countersPath = servicePath + "counters"
-	samplesPath  = servicePath + "samples"
+	partMethod     peercall.Method[peercall.None, Part]     = "/kaas.status.v1/part"
+	countersMethod peercall.Method[peercall.None, reading]  = "/kaas.status.v1/counters"
+	samplesMethod  peercall.Method[peercall.None, []sample] = "/kaas.status.v1/samples"
 )
 
-// errNoPage follows "Broker N" on the page, as the errors of peerjson do.
+// errNoPage follows "Broker N" on the page, as the errors of peercall do.
 var errNoPage = errors.New("has its status page turned off")
 
-// PeerHandler serves this broker's figures and problems to other brokers, which the caller must
-// authenticate. A page that is off answers 404 for its figures.
-func (p *Page) PeerHandler() (path string, handler http.Handler) {
-	mux := http.NewServeMux()
-	if !p.Off {
-		mux.Handle(partPath, p.servePeer(func(ctx context.Context, c *caches) (any, error) { return c.part.get(ctx) }))
-		mux.Handle(countersPath, p.servePeer(func(_ context.Context, c *caches) (any, error) { return c.recorder.reading(), nil }))
-		mux.Handle(samplesPath, p.servePeer(func(_ context.Context, c *caches) (any, error) { return &c.recorder.cluster, nil }))
+// Routes serve this broker's figures to other brokers. A page that is off has none.
+func (p *Page) Routes() []peercall.Route {
+	if p.Off {
+		return nil
 	}
-	if p.Problems != nil {
-		mux.Handle(problems.Path, p.Problems)
+	return []peercall.Route{
+		servePeer(p, partMethod, func(ctx context.Context, c *caches) (Part, error) {
+			part, err := c.part.get(ctx)
+			if err != nil {
+				return Part{}, err
+			}
+			return *part, nil
+		}),
+		servePeer(p, countersMethod, func(_ context.Context, c *caches) (reading, error) { return c.recorder.reading(), nil }),
+		servePeer(p, samplesMethod, func(_ context.Context, c *caches) ([]sample, error) { return c.recorder.cluster.copySamples(), nil }),
 	}
-	if p.Settings != nil {
-		mux.Handle(observe.SettingsPath, p.Settings)
-	}
-	if p.Protections != nil {
-		mux.Handle(protection.Path, p.Protections)
-	}
-	return servicePath, mux
 }
 
-func (p *Page) servePeer(document func(context.Context, *caches) (any, error)) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		if running := p.running.Load(); running == nil {
-			http.Error(w, "this broker "+peerjson.ErrStarting.Error(), http.StatusServiceUnavailable)
-		} else if answer, err := document(r.Context(), running); err == nil {
-			peerjson.Write(w, answer)
+func servePeer[R any](p *Page, method peercall.Method[peercall.None, R], answer func(context.Context, *caches) (R, error)) peercall.Route {
+	return method.Serve(func(ctx context.Context, _ peercall.None) (none R, _ error) {
+		running := p.running.Load()
+		if running == nil {
+			return none, peercall.ErrStarting
 		}
-	}
+		return answer(ctx, running)
+	})
 }
 
 // gather fetches the parts of all other brokers that are not fenced. A broker is in one of the two
 // results.
 func gather(ctx context.Context, client *http.Client, self int32, brokers []assignment.Broker) (map[int32]*Part, map[int32]error) {
 	parts, missing := map[int32]*Part{}, map[int32]error{}
-	for _, a := range peerjson.GetAll[Part](ctx, client, self, brokers, partPath) {
+	for _, a := range partMethod.CallAll(ctx, client, self, brokers, peercall.None{}) {
 		switch id := a.Broker.ID; {
-		case errors.Is(a.Err, peerjson.ErrNotServed):
+		case errors.Is(a.Err, peercall.ErrNotServed):
 			missing[id] = errNoPage
 		case a.Err != nil:
 			missing[id] = a.Err

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
@@ -45,7 +45,7 @@ func (r *recorder) sample(ctx context.Context) {
 	}
 	readings, longest := []reading{own}, own.Samples+1 // another broker may be one sample ahead
 	var donor []assignment.Broker
-	for _, a := range peerjson.GetAll[reading](ctx, client, own.Node, brokers, countersPath) {
+	for _, a := range countersMethod.CallAll(ctx, client, own.Node, brokers, peercall.None{}) {
 		if a.Err != nil || a.Value.Node != a.Broker.ID {
 			continue
 		}
@@ -54,7 +54,7 @@ func (r *recorder) sample(ctx context.Context) {
 		}
 	}
 	r.cluster.record(now, readings...)
-	for _, a := range peerjson.GetAll[[]sample](ctx, client, own.Node, donor, samplesPath) {
+	for _, a := range samplesMethod.CallAll(ctx, client, own.Node, donor, peercall.None{}) {
 		if len(a.Value) > r.cluster.length() {
 			r.cluster.adopt(a.Value)
 		}
@@ -75,7 +75,7 @@ func (r *recorder) history(ctx context.Context) History {
 		return r.cluster.history()
 	}
 	var longest sampler
-	for _, a := range peerjson.GetAll[[]sample](ctx, client, self, others, samplesPath) {
+	for _, a := range samplesMethod.CallAll(ctx, client, self, others, peercall.None{}) {
 		if len(a.Value) > longest.length() {
 			longest.adopt(a.Value)
 		}

@@ -88,8 +88,8 @@ func TestOnlyWhatANewProcessHasCountedIsNew(t *testing.T) {
 }
 
 func TestPageThatIsOffWithholdsItsCounters(t *testing.T) {
-	_, handler := (&Page{Off: true}).PeerHandler()
-	for _, path := range []string{partPath, countersPath, samplesPath} {
+	handler := peerPort(&Page{Off: true})
+	for _, path := range []string{string(partMethod), string(countersMethod), string(samplesMethod)} {
 		equal(t, path, request(handler, path).Code, http.StatusNotFound)
 	}
 }

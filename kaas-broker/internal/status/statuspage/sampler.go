@@ -1,7 +1,6 @@
 package statuspage
 
 import (
-	"encoding/json"
 	"maps"
 	"math"
 	"slices"
@@ -141,11 +140,16 @@ func (s *sampler) length() int {
 	return len(s.samples)
 }
 
-// MarshalJSON encodes the samples, for another broker's adopt.
-func (s *sampler) MarshalJSON() ([]byte, error) {
+// copySamples is for another broker's adopt. It copies the maps, to which late answers are added.
+func (s *sampler) copySamples() []sample {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return json.Marshal(s.samples)
+	copied := make([]sample, len(s.samples))
+	for i, one := range s.samples {
+		counters := Counters{Topics: maps.Clone(one.Topics), Volumes: maps.Clone(one.Volumes), Calls: maps.Clone(one.Calls)}
+		copied[i] = sample{counters, maps.Clone(one.Brokers), one.Elapsed}
+	}
+	return copied
 }
 
 // adopt replaces the samples with those of another broker, unless they are malformed.

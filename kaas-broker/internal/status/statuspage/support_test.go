@@ -108,16 +108,24 @@ func (c *fakeCluster) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, errors.New("connection refused")
 	}
 	b := c.brokers[id]
-	if r.URL.Path == partPath {
+	if r.URL.Path == string(partMethod) {
 		b.asked.Add(1)
 	}
-	_, handler := b.PeerHandler()
+	handler := peerPort(&b.Page)
 	if b.peer != nil {
 		handler = b.peer
 	}
 	w := httptest.NewRecorder()
 	handler.ServeHTTP(w, r)
 	return w.Result(), context.Cause(r.Context())
+}
+
+func peerPort(p *Page) http.Handler {
+	mux := http.NewServeMux()
+	for _, route := range p.Routes() {
+		mux.Handle(route.Path, route.Handler)
+	}
+	return mux
 }
 
 func topic(name string, leaders ...int32) Topic {
