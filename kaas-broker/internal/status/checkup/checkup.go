@@ -42,17 +42,18 @@ func New(o Options) *Collector { return &Collector{Options: o, listing: make(cha
 
 // Collect fills in everything but the producers. It hides no topic.
 func (c *Collector) Collect(ctx context.Context, query adminapi.CheckupQuery) adminapi.Checkup {
+	d := c.Describe()
 	if query.OnlyVolumes {
-		r := adminapi.Checkup{Broker: c.Config.BrokerID}
-		c.addVolumes(&r)
+		r := adminapi.Checkup{Broker: d.Node}
+		addVolumes(&r, d)
 		return r
 	}
 	acls := c.Config.Authorization
 	healthHost, _, err := net.SplitHostPort(c.Config.Health.Address)
 	r := adminapi.Checkup{
-		Broker: c.Config.BrokerID, ClusterID: c.Stores.Cluster.ClusterID(), Version: c.Version,
-		Time: c.Now(), Uptime: time.Since(c.Started), Machine: machine(),
-		InMemory: c.Config.Mode == config.ModeDev, AllowUnsafe: c.Config.Storage.AllowUnsafe,
+		Broker: d.Node, ClusterID: d.ClusterID, Version: d.Version,
+		Time: c.Now(), Uptime: d.Uptime, Machine: machine(),
+		InMemory: d.Mode == config.ModeDev, AllowUnsafe: c.Config.Storage.AllowUnsafe,
 		Listeners:  c.listeners(),
 		Authorizer: acls.Enabled, AllowUnruled: acls.AllowUnruled, AnonymousSuperUser: slices.Contains(acls.SuperUsers, "User:ANONYMOUS"),
 		OpenACLs:   openACLs(c.Cluster.Policies().Current().Rules),
@@ -71,7 +72,7 @@ func (c *Collector) Collect(ctx context.Context, query adminapi.CheckupQuery) ad
 	} else if r.InMemory { // which has no snapshots
 		r.LastBackup = new(time.Time)
 	}
-	c.addStorage(ctx, &r)
+	c.addStorage(ctx, &r, d)
 	if query.Diagnostics {
 		r.Diagnostics = c.diagnostics(ctx)
 	}

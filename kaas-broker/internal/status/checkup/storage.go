@@ -9,22 +9,23 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/status/observe"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // listTimeout is short, because a report matters most while storage hangs.
 const listTimeout = 2 * time.Second
 
-func (c *Collector) addStorage(ctx context.Context, r *adminapi.Checkup) {
-	c.addVolumes(r)
+func (c *Collector) addStorage(ctx context.Context, r *adminapi.Checkup, d *observe.Description) {
+	addVolumes(r, d)
 	points := map[string]string{} // by path
-	for _, f := range c.Stores.FileSystems() {
-		mount := describeMount(f.Volume, f.Path, c.Stores.MountOf(f))
+	for _, f := range d.Mounts {
+		mount := describeMount(f.Volume, f.Path, f.Details)
 		if f.DirectoryDelegations != "" {
 			mount.Concerns = append(mount.Concerns, f.DirectoryDelegations)
 		}
 		r.Mounts = append(r.Mounts, mount)
-		points[f.Path] = c.Stores.MountOf(f).Mount.Point
+		points[f.Path] = f.Details.Mount.Point
 	}
 	if len(points) == 0 { // the files are in memory
 		return
@@ -61,27 +62,22 @@ func (c *Collector) addStorage(ctx context.Context, r *adminapi.Checkup) {
 	r.OwnClusterVolume, r.ExposedFiles, r.StorageNotes = separate, exposed, notes
 }
 
-func (c *Collector) addVolumes(r *adminapi.Checkup) {
-	for _, m := range c.Stores.Volumes.Members() {
-		var usage vfs.Usage
-		if v, err := c.Stores.Volumes.Volume(m.Name); err == nil {
-			usage = v.Usage()
+func addVolumes(r *adminapi.Checkup, d *observe.Description) {
+	for _, v := range d.Volumes {
+		space := adminapi.VolumeSpace{Name: v.Name, Path: v.Path, FreeBytes: -1, TotalBytes: -1}
+		if absolute, err := filepath.Abs(v.Path); err == nil && v.Path != "" { // as in DescribeLogDirs
+			space.Path = absolute
 		}
-		r.Volumes = append(r.Volumes, volumeSpace(m.Name, m.Path, usage))
+		if v.Usage.Total > 0 {
+			space.FreeBytes = v.Usage.Free
+			space.TotalBytes = v.Usage.Total
+		}
+		if v.Cluster {
+			r.ClusterVolume = &space
+		} else {
+			r.Volumes = append(r.Volumes, space)
+		}
 	}
-	if v := c.Stores.Slots.Volume; v != c.Stores.Data {
-		r.ClusterVolume = new(volumeSpace(v.ID(), c.Config.ClusterDir, v.Usage()))
-	}
-}
-
-func volumeSpace(name, path string, usage vfs.Usage) adminapi.VolumeSpace {
-	if absolute, err := filepath.Abs(path); err == nil && path != "" { // as in DescribeLogDirs
-		path = absolute
-	}
-	if usage.Total <= 0 {
-		usage.Free, usage.Total = -1, -1
-	}
-	return adminapi.VolumeSpace{Name: name, Path: path, FreeBytes: usage.Free, TotalBytes: usage.Total}
 }
 
 // exposedFiles lists the peer keys and password verifiers whose modes let everyone read them.

@@ -21,21 +21,23 @@ func (b *Broker) volumeProblems() (f findings) {
 	if err := b.deadMount(); err != nil {
 		f.addf(declare.MountDead, "a mount is dead, and the broker needs a restart: %v", err)
 	}
-	for _, v := range b.Stores.Online() {
-		name, usage := b.volumeName(v.ID()), v.Usage()
-		if full, is := errors.AsType[*storage.VolumeFullError](v.FullError()); is {
-			message := fmt.Sprintf("volume %s is full and refuses records: it %s. Delete topics or records, or enlarge the volume.", name, full.Reason)
-			f.volumef(declare.VolumeFull, v.ID(), "%s", b.withSnapshotAdvice(v.ID(), message))
-		} else if display.AlmostFull(usage.Free, usage.Total) {
-			message := fmt.Sprintf("volume %s is %d%% full", name, display.UsedPercent(usage.Free, usage.Total))
-			f.volumef(declare.VolumeAlmostFull, v.ID(), "%s", b.withSnapshotAdvice(v.ID(), message))
+	d := b.Describe()
+	for _, v := range d.Volumes {
+		full, isFull := errors.AsType[*storage.VolumeFullError](v.Full)
+		switch {
+		case v.Offline:
+			reason := v.Unavailable.Error()
+			if b.Stores.Volumes.Refusal(v.Name) != nil {
+				reason = "it is unsafe" // the reason follows
+			}
+			f.volumef(declare.VolumeOffline, v.Name, "volume %s (%s) is offline: %s", v.Name, v.Path, reason)
+		case isFull:
+			message := fmt.Sprintf("volume %s is full and refuses records: it %s. Delete topics or records, or enlarge the volume.", d.volumeName(v.Name), full.Reason)
+			f.volumef(declare.VolumeFull, v.Name, "%s", b.withSnapshotAdvice(v.Name, message))
+		case v.Unavailable == nil && display.AlmostFull(v.Usage.Free, v.Usage.Total):
+			message := fmt.Sprintf("volume %s is %d%% full", d.volumeName(v.Name), display.UsedPercent(v.Usage.Free, v.Usage.Total))
+			f.volumef(declare.VolumeAlmostFull, v.Name, "%s", b.withSnapshotAdvice(v.Name, message))
 		}
-	}
-	for _, v := range b.offlineVolumes() {
-		if b.Stores.Volumes.Refusal(v.Volume) != nil {
-			v.Reason = "it is unsafe" // the reason follows
-		}
-		f.volumef(declare.VolumeOffline, v.Volume, "volume %s (%s) is offline: %s", v.Volume, v.Path, v.Reason)
 	}
 	for _, v := range b.volumesUnsafe() {
 		f.volumef(declare.VolumeUnsafe, v.Volume, "volume %s is unsafe: %s", v.Volume, v.Reason)
@@ -43,21 +45,11 @@ func (b *Broker) volumeProblems() (f findings) {
 	return f
 }
 
-func (b *Broker) volumeName(volume string) string {
-	if path := b.pathOf(volume); path != "" {
+func (d *Description) volumeName(volume string) string {
+	if path := d.MountOf(volume).Path; path != "" {
 		return volume + " (" + path + ")"
 	}
 	return volume
-}
-
-// pathOf is empty for a volume in memory.
-func (b *Broker) pathOf(volume string) string {
-	for _, f := range b.Stores.FileSystems() {
-		if f.Volume == volume {
-			return f.Path
-		}
-	}
-	return ""
 }
 
 // failures leaves out the partitions that only wait for their volume to be opened, and those that

@@ -10,17 +10,20 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
-// Report describes the broker for /healthz. It takes no lock that is held during a file operation.
+// Report is the body of /healthz. It takes no lock that is held during a file operation.
 func (b *Broker) Report() health.Report {
 	partitions := b.partitionHealth()
-	id, controller := b.Config.BrokerID, b.Cluster.View().Controller()
+	d := b.Describe()
 	r := health.Report{
-		Version:              b.Version,
-		Mode:                 string(b.Config.Mode),
-		ClusterID:            b.Stores.Cluster.ClusterID(),
-		BrokerID:             id,
-		UptimeMs:             time.Since(b.Started).Milliseconds(),
-		IsController:         b.Cluster.IsController(),
+		Version:              d.Version,
+		Mode:                 string(d.Mode),
+		ClusterID:            d.ClusterID,
+		BrokerID:             d.Node,
+		UptimeMs:             d.Uptime.Milliseconds(),
+		IsController:         d.Controller,
+		HeartbeatAgeMs:       d.HeartbeatAgeMs(),
+		FormatLevel:          int(formats.Level),
+		FormatLevelSupported: int(formats.Level),
 		Topics:               b.Catalog.Snapshot().Len(),
 		PartitionsAssigned:   partitions.Assigned,
 		PartitionsLed:        partitions.Served,
@@ -31,26 +34,26 @@ func (b *Broker) Report() health.Report {
 		StorageStalled:       partitions.Stalled,
 		PartitionsDamaged:    []health.DamagedPartition{},
 		VolumesFull:          []health.FullVolume{},
-		OfflineVolumes:       b.offlineVolumes(),
-		FileSystems:          b.Stores.FileSystems(),
+		OfflineVolumes:       []health.OfflineVolume{},
+		FileSystems:          []health.FileSystem{},
 		VolumesUnsafe:        b.volumesUnsafe(),
 		Problems:             []string{},
 		RecordDecodes:        map[string]int64{},
 		BatchReencodes:       map[string]int64{},
 	}
-	b.reportFormat(&r)
+	reportStorage(&r, d)
 	b.reportTiering(&r)
-	if controller >= 0 {
+	if controller := b.Cluster.View().Controller(); controller >= 0 {
 		r.ControllerID = &controller
 	}
-	if session, has := b.Cluster.Session(); has {
-		reportSession(&r, session)
+	if d.Session != nil {
+		reportSession(&r, d.Session)
 	}
 	for _, f := range b.failures(&partitions) {
 		r.PartitionsFailed = append(r.PartitionsFailed, health.FailedPartition{Partition: f.Partition, Reason: f.Reason})
 	}
 	r.ACLsAgeMs = b.Cluster.PolicyAge().Milliseconds()
-	b.reportProblems(&r)
+	b.reportProblems(&r, d)
 	for site, counts := range b.DecodeCounters.Snapshot() {
 		addCounts(&r, site, counts)
 	}
@@ -60,14 +63,14 @@ func (b *Broker) Report() health.Report {
 	return r
 }
 
-func (b *Broker) reportProblems(r *health.Report) {
+func (b *Broker) reportProblems(r *health.Report, d *Description) {
 	all := b.Problems.List()
 	r.SetProblems(all)
 	for _, p := range all {
 		switch p.Kind {
 		case declare.VolumeFull:
 			r.StorageFull = true
-			r.VolumesFull = append(r.VolumesFull, health.FullVolume{Volume: p.Volume, Path: b.pathOf(p.Volume), Reason: p.Message})
+			r.VolumesFull = append(r.VolumesFull, health.FullVolume{Volume: p.Volume, Path: d.MountOf(p.Volume).Path, Reason: p.Message})
 		case declare.PartitionDamaged:
 			r.PartitionsDamaged = append(r.PartitionsDamaged, health.DamagedPartition{
 				Topic: p.Topic, Partition: p.Partition, Offline: p.Offline, Reason: p.Message,
@@ -82,17 +85,23 @@ func (b *Broker) reportProblems(r *health.Report) {
 	}
 }
 
-func reportSession(r *health.Report, s cluster.Session) {
+func reportSession(r *health.Report, s *cluster.Session) {
 	r.ControllerEpoch, r.AssignmentVersion = new(int64(s.Applied.Epoch)), &s.Applied.Generation
-	r.HeartbeatAgeMs, r.AssignmentAgeMs = ageMs(s.Heartbeat), ageMs(s.Renewed)
+	r.AssignmentAgeMs = ageMs(s.Renewed)
 	if s.Measured {
 		r.HeartbeatRTTMs = new(s.RoundTrip.Milliseconds())
 	}
 }
 
-func (b *Broker) reportFormat(r *health.Report) {
-	r.FormatLevel = int(formats.Level)
-	r.FormatLevelSupported = int(formats.Level)
+func reportStorage(r *health.Report, d *Description) {
+	for _, v := range d.Volumes {
+		if v.Offline {
+			r.OfflineVolumes = append(r.OfflineVolumes, health.OfflineVolume{Volume: v.Name, Path: v.Path, Reason: v.Unavailable.Error()})
+		}
+	}
+	for _, m := range d.Mounts {
+		r.FileSystems = append(r.FileSystems, m.FileSystem)
+	}
 }
 
 func (b *Broker) volumesUnsafe() []health.UnsafeVolume {
@@ -103,16 +112,6 @@ func (b *Broker) volumesUnsafe() []health.UnsafeVolume {
 		})
 	}
 	return all
-}
-
-func (b *Broker) offlineVolumes() []health.OfflineVolume {
-	offline := []health.OfflineVolume{}
-	for _, m := range b.Stores.Volumes.Members() {
-		if _, err := b.Stores.Volumes.Volume(m.Name); err != nil && !b.Stores.Volumes.Opening(err) {
-			offline = append(offline, health.OfflineVolume{Volume: m.Name, Path: m.Path, Reason: err.Error()})
-		}
-	}
-	return offline
 }
 
 // ageMs returns nil for the zero time.

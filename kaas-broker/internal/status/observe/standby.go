@@ -32,9 +32,9 @@ func (b *Broker) mountProblems() (f findings) {
 		case v.Probe.Failing && v.Probe.Streak >= evidence.Tolerated/2 && (v.State != fitness.Dead || v.Recurs):
 			f.volumef(declare.WritesFailing, v.Name, "writes to volume %s fail: %v", v.Name, v.Cause)
 		case saturated[v.Name] != "":
-			f.volumef(declare.CommitsSlow, v.Name, "volume %s is saturated: broker %d transfers %s", b.volumeName(v.Name), b.Config.BrokerID, saturated[v.Name])
+			f.volumef(declare.CommitsSlow, v.Name, "volume %s is saturated: broker %d transfers %s", b.Describe().volumeName(v.Name), b.Config.BrokerID, saturated[v.Name])
 		case v.State == fitness.Slow || v.State == fitness.Hanging:
-			f.volumef(declare.CommitsSlow, v.Name, "volume %s is slow on broker %d: %v", b.volumeName(v.Name), b.Config.BrokerID, v.Cause)
+			f.volumef(declare.CommitsSlow, v.Name, "volume %s is slow on broker %d: %v", b.Describe().volumeName(v.Name), b.Config.BrokerID, v.Cause)
 		}
 	}
 	for _, id := range b.Cluster.SlowBrokers() {

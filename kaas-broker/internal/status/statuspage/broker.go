@@ -3,12 +3,10 @@ package statuspage
 import (
 	"fmt"
 	"hash/crc32"
-	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/health"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/groupconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/observe"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -81,17 +79,17 @@ func (b Broker) Metadata() Metadata {
 
 // Part implements Source.
 func (b Broker) Part() *Part {
-	report, listed := b.Report(), b.Problems.List()
+	d, listed := b.Describe(), b.Problems.List()
 	// The slots come first, so that one which loads meanwhile counts as missing.
 	slots := &adminapi.Coverage{Served: b.Groups.ServedSlots(), Total: b.Stores.Slots.Count()}
 	groups, omitted := b.Groups.Summaries(maxGroups, maxOffsets)
 	p := &Part{
-		Node: report.BrokerID, Version: report.Version, UptimeMs: report.UptimeMs, Controller: report.IsController,
+		Node: d.Node, Version: d.Version, UptimeMs: d.Uptime.Milliseconds(), Controller: d.Controller,
 		ProblemList: listed, Load: b.Traffic.Load.Total(),
-		Volumes: b.volumes(&report), Logs: map[string][]Log{}, OmittedGroups: omitted, Slots: slots,
+		Volumes: volumesOf(d), Logs: map[string][]Log{}, OmittedGroups: omitted, Slots: slots,
 	}
-	if report.HeartbeatAgeMs != nil {
-		p.HeartbeatAgeMs = *report.HeartbeatAgeMs
+	if age := d.HeartbeatAgeMs(); age != nil {
+		p.HeartbeatAgeMs = *age
 	}
 	for _, led := range b.Partitions.Leading() {
 		offsets, tiers := led.Partition.Offsets(), led.Partition.Tiers()
@@ -127,18 +125,18 @@ func (b Broker) deadLettersOf(g *coordinator.GroupSummary) DeadLetters {
 	return DeadLetters{displayName(b.Cluster.Policies().Current().Groups[g.ID][groupconfig.DeadLetterTopic]), g.DeadLetters.Written, g.DeadLetters.Dropped}
 }
 
-func (b Broker) volumes(report *health.Report) []Volume {
-	var all []Volume
-	for _, v := range b.Stores.Online() {
-		usage := v.Usage()
-		volume := Volume{Name: v.ID(), TotalBytes: usage.Total, FreeBytes: usage.Free, Full: v.Full()}
-		if i := slices.IndexFunc(report.FileSystems, func(f health.FileSystem) bool { return f.Volume == v.ID() }); i >= 0 {
-			volume.Path, volume.FileSystem = report.FileSystems[i].Path, report.FileSystems[i].Type
+// volumesOf leaves out the volumes that are being opened.
+func volumesOf(d *observe.Description) (all []Volume) {
+	for _, v := range d.Volumes {
+		switch mount := d.MountOf(v.Name); {
+		case v.Offline:
+			all = append(all, Volume{Name: v.Name, Path: v.Path, Offline: true})
+		case v.Unavailable == nil:
+			all = append(all, Volume{
+				Name: v.Name, Path: mount.Path, FileSystem: mount.Type,
+				TotalBytes: v.Usage.Total, FreeBytes: v.Usage.Free, Full: v.Full != nil,
+			})
 		}
-		all = append(all, volume)
-	}
-	for _, v := range report.OfflineVolumes {
-		all = append(all, Volume{Name: v.Volume, Path: v.Path, Offline: true})
 	}
 	return all
 }
