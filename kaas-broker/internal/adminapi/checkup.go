@@ -46,8 +46,7 @@ type Checkup struct {
 	Listeners    []Listener `json:"listeners"`
 	Authorizer   bool       `json:"authorizer"`
 	AllowUnruled bool       `json:"allowUnruled"`
-	// OpenACLs give everyone access to the cluster, or to all resources of a type. v0.0.7 sends
-	// nil.
+	// OpenACLs give everyone access to the cluster, or to all resources of a type.
 	OpenACLs []auth.Rule `json:"openAcls"`
 	// AnonymousSuperUser means that super.users has User:ANONYMOUS.
 	AnonymousSuperUser bool   `json:"anonymousSuperUser"`

@@ -111,7 +111,7 @@ func securityChecks() []check {
 		risk: "Clients can read, write and delete topics that are not theirs.",
 		remedy: "Set authorizer.class.name; in the chart, authorization.type=simple. " +
 			"Remove allow.everyone.if.no.acl.found, and User:ANONYMOUS from super.users. Replace ACLs for everyone with ACLs for each user.",
-		run: eachBroker(acls).unless(unknownACLs),
+		run: eachBroker(acls),
 	}, {
 		name: "key-files", goal: "Keys on the volume are private.", page: "security/authentication.md#if-a-backup-leaks",
 		risk:   "Whoever can read the peer key is an administrator.",

@@ -9,8 +9,6 @@ import (
 
 // A check passes only on evidence. This file says what a rule lacks, although the brokers answer.
 
-const olderRelease = "its release does not report this; upgrade it"
-
 // unless keeps a rule from passing for a broker of which lacks reports something.
 func (run rule) unless(lacks func(*adminapi.Checkup, reportf)) rule {
 	return func(s *admin.Survey, f *findings) {
@@ -52,19 +50,10 @@ func unknownMounts(b *adminapi.Checkup, report reportf) {
 }
 
 func unknownSpace(b *adminapi.Checkup, report reportf) {
-	if len(b.Volumes) == 0 && !b.InMemory {
-		report(olderRelease)
-	}
 	for _, v := range volumesOf(b) {
 		if v.TotalBytes < 0 {
 			report("it does not know the free space of volume %s", v.Name)
 		}
-	}
-}
-
-func unknownACLs(b *adminapi.Checkup, report reportf) {
-	if b.Authorizer && b.OpenACLs == nil {
-		report(olderRelease)
 	}
 }
 

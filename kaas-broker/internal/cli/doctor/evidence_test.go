@@ -25,7 +25,6 @@ func TestChecksDoNotPassWithoutEvidence(t *testing.T) {
 		"acks idempotence batch-size quotas":   func(b *broker) { b.Checkup.Producers = nil },
 
 		"space":      func(b *broker) { b.Checkup.Volumes[0].FreeBytes, b.Checkup.Volumes[0].TotalBytes = -1, -1 },
-		"space acls": func(b *broker) { b.Checkup.Volumes, b.Checkup.OpenACLs = nil, nil }, // as v0.0.7
 		"metrics":    func(b *broker) { b.Checkup.LastScrape, b.Checkup.Uptime = time.Time{}, time.Minute },
 		"memory":     func(b *broker) { b.Checkup.Machine.MemoryLimit = 0 },
 		"open-files": func(b *broker) { b.Checkup.Machine.FileLimit = 0 },

@@ -222,7 +222,7 @@ func keyFiles(s *admin.Survey, f *findings) {
 	}
 }
 
-// backup also works with older releases, which report a backup to kaas status.
+// backup relies on kaas status if the active controller has sent no checkup.
 func backup(s *admin.Survey, f *findings) {
 	last, now, known := s.Status.LastBackup, time.Now(), !s.Status.LastBackup.IsZero()
 	for _, b := range s.Brokers {
