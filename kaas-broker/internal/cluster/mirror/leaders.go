@@ -76,8 +76,6 @@ func (m *mirror) measure(ctx context.Context) map[assignment.Key]progress.Partit
 				}
 				if p.MissedAtMillis > 0 {
 					last.missedAt = time.UnixMilli(p.MissedAtMillis)
-				} else if known && p.Missed > last.Missed { // v0.0.8 stores no time
-					last.missedAt = asked
 				}
 				reports[key] = report{p, asked, last.goal, last.missedAt}
 			} else if known {
