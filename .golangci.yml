@@ -84,11 +84,16 @@ linters:
           list-mode: lax
           deny: *later-broker-layer
           allow: [*base, *settings, *adminapi, *disk, *metadata, *leader, &kafka github.com/kaas-rs/kaas/kaas-broker/internal/kafka]
+        broker-admin:
+          files: ["**/kaas-broker/internal/admin/**", "!$test"]
+          list-mode: lax
+          deny: *later-broker-layer
+          allow: [*base, *settings, *adminapi, *disk, *metadata, *leader, *kafka, &admin github.com/kaas-rs/kaas/kaas-broker/internal/admin]
         broker-cluster:
           files: ["**/kaas-broker/internal/cluster/**", "!$test"]
           list-mode: lax
           deny: *later-broker-layer
-          allow: [*base, *settings, *adminapi, *disk, *metadata, *leader, *kafka, &cluster github.com/kaas-rs/kaas/kaas-broker/internal/cluster]
+          allow: [*base, *settings, *adminapi, *disk, *metadata, *leader, *kafka, *admin, &cluster github.com/kaas-rs/kaas/kaas-broker/internal/cluster]
         broker-status:
           files: ["**/kaas-broker/internal/status/**", "!$test"]
           list-mode: lax

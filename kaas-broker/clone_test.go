@@ -15,7 +15,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
@@ -309,15 +308,10 @@ func TestCloneNeedsACLs(t *testing.T) {
 			})
 			must.Succeed(s.t, err)
 		}
-		request := &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 30_000}
-		adminapi.Put(&request.UnknownTags, adminapi.CloneTopic{
+		request := adminapi.CloneTopic{
 			Request: "7b1e0c52-3f0a-4d55-9b36-0d2c6f1f8a11", Source: "orders", Target: "copy", Snapshot: "nightly", Groups: true,
-		})
-		ask := func() adminapi.CloneState {
-			state, _, err := adminapi.Get[adminapi.CloneState](&s.request(s.at, request).(*kmsg.CreateTopicsResponse).UnknownTags)
-			must.Succeed(s.t, err)
-			return state
 		}
+		ask := func() (adminapi.CloneState, error) { return operate(s.fixture, s.at, adminapi.OpCloneTopic, request) }
 		for _, needed := range []struct {
 			text      string
 			operation auth.Operation
@@ -330,15 +324,16 @@ func TestCloneNeedsACLs(t *testing.T) {
 			{"committing offsets", auth.Read, auth.Topic, "copy"},
 			{"Alter on the cluster", auth.Alter, auth.Cluster, auth.ClusterName},
 		} {
-			if state := ask(); !strings.Contains(state.ErrorMessage, needed.text) || state.Started {
-				s.t.Errorf("%+v, want %q", state, needed.text)
+			if state, err := ask(); !strings.Contains(fmt.Sprint(err), needed.text) || state.Started {
+				s.t.Errorf("%+v and error %v, want %q", state, err, needed.text)
 			}
 			allow(needed.operation, needed.resource, needed.name)
 		}
 		allow(auth.Read, auth.Group, "mine")
-		started := ask()
+		started, err := ask()
+		must.Succeed(s.t, err)
 		time.Sleep(10 * time.Second)
-		if state := ask(); !started.Started || !state.Ended || len(state.Groups) != 1 || state.Groups[0].Group != "mine" || state.DeniedGroups != 1 {
+		if state, err := ask(); err != nil || !started.Started || !state.Ended || len(state.Groups) != 1 || state.Groups[0].Group != "mine" || state.DeniedGroups != 1 {
 			s.t.Errorf("first %+v, then %+v", started, state)
 		}
 	})

@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -28,7 +29,7 @@ func (m *mirrored) findings(kind adminapi.FindingKind) string {
 	m.t.Helper()
 	client := m.client(m.at)
 	defer client.Close()
-	all, err := adminapi.ReadMirror[[]adminapi.Finding](m.t.Context(), client, mirrorName, adminapi.KeyCheck)
+	all, err := admin.New(client, time.Minute).CheckMirror(m.t.Context(), mirrorName)
 	must.Succeed(m.t, err)
 	if i := slices.IndexFunc(all, func(f adminapi.Finding) bool { return f.Advice == "" }); i >= 0 {
 		m.t.Errorf("a finding without advice: %+v", all[i])
@@ -260,7 +261,8 @@ func TestMirrorListsTheRecordsThatAResyncRemoves(t *testing.T) {
 			}
 			m.write(topic, c.there)
 			m.purge(topic, c.purged)
-			got, err := adminapi.ReadMirror[[]adminapi.LocalRecords](m.t.Context(), client, mirrorName, adminapi.KeyLocalRecords+m.topicHere(topic).ID.String())
+			query := adminapi.LocalRecordsQuery{Name: mirrorName, TopicID: m.topicHere(topic).ID}
+			got, err := admin.Call(m.t.Context(), admin.New(client, time.Minute), adminapi.OpListLocalRecords, query)
 			if fmt.Sprint(got) != c.want || err != nil {
 				m.t.Errorf("%s: %v and error %v, want %s", topic, got, err, c.want)
 			}

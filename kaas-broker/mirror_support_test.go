@@ -145,7 +145,8 @@ func (m *mirrored) change(pairs ...string) error {
 	for pair := range slices.Chunk(pairs, 2) {
 		keys[pair[0]] = pair[1]
 	}
-	return adminapi.MirrorChangeResult(m.request(m.at, adminapi.MirrorChangeRequest(mirrorName, keys)).(*kmsg.IncrementalAlterConfigsResponse))
+	_, err := operate(m.fixture, m.at, adminapi.OpChangeMirror, adminapi.MirrorChange{Name: mirrorName, Keys: keys})
+	return err
 }
 
 func (m *mirrored) tryCreate(pairs ...string) error {
@@ -160,7 +161,7 @@ func (m *mirrored) create(pairs ...string) {
 }
 
 func (m *mirrored) status() (adminapi.MirrorStatus, error) {
-	all, err := adminapi.MirrorStatusResult(m.request(m.at, adminapi.MirrorStatusRequest(mirrorName)).(*kmsg.DescribeConfigsResponse))
+	all, err := operate(m.fixture, m.at, adminapi.OpDescribeMirrors, adminapi.MirrorQuery{Name: mirrorName})
 	if err != nil {
 		return adminapi.MirrorStatus{}, err
 	}

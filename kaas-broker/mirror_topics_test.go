@@ -138,9 +138,8 @@ func TestMirrorRefusals(t *testing.T) {
 		} {
 			m.expectError(m.tryCreate(bad.key, bad.value), kerr.InvalidConfig, bad.message)
 		}
-		dryRun := adminapi.MirrorChangeRequest(mirrorName, map[string]string{adminapi.KeyCreate: "true", adminapi.KeySource: sourceProperties})
-		dryRun.ValidateOnly = true
-		must.Succeed(m.t, adminapi.MirrorChangeResult(m.request(m.at, dryRun).(*kmsg.IncrementalAlterConfigsResponse)))
+		dryRun := adminapi.MirrorChange{Name: mirrorName, Keys: map[string]string{adminapi.KeyCreate: "true", adminapi.KeySource: sourceProperties}, DryRun: true}
+		must.Succeed(m.t, secondOf(operate(m.fixture, m.at, adminapi.OpChangeMirror, dryRun)))
 		m.expectError(m.change(adminapi.KeyPaused, "true"), kerr.ResourceNotFound, "kaas mirror list")
 
 		ownID := func(r kmsg.Response) {
@@ -187,10 +186,11 @@ func TestMirrorNeedsClusterACLs(t *testing.T) {
 		m.expectError(err, kerr.ResourceNotFound, "")
 		m.expectError(m.tryCreate(), kerr.ClusterAuthorizationFailed, "Alter")
 		allow(`"Describe"`)
-		for _, key := range []string{adminapi.KeyCheck, adminapi.KeyCheckOffline, adminapi.KeyLocalRecords + "id"} {
-			request := adminapi.MirrorStatusRequest(mirrorName)
-			request.Resources[0].ConfigNames = []string{key}
-			_, err = adminapi.MirrorStatusResult(m.request(m.at, request).(*kmsg.DescribeConfigsResponse))
+		for _, err := range []error{
+			secondOf(operate(m.fixture, m.at, adminapi.OpCheckMirror, adminapi.MirrorCheck{Name: mirrorName})),
+			secondOf(operate(m.fixture, m.at, adminapi.OpCheckMirror, adminapi.MirrorCheck{Name: mirrorName, Offline: true})),
+			secondOf(operate(m.fixture, m.at, adminapi.OpListLocalRecords, adminapi.LocalRecordsQuery{Name: mirrorName})),
+		} {
 			m.expectError(err, kerr.ClusterAuthorizationFailed, "Alter")
 		}
 		allow(`"Alter"`)

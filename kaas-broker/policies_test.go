@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-codec"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
@@ -30,6 +31,12 @@ func (f *fixture) request(at *node, request kmsg.Request) kmsg.Response {
 	})(f.t.Context())
 	must.Succeed(f.t, err)
 	return reply.Message
+}
+
+// operate is request for one of kaas's own operations.
+func operate[Q, A any](f *fixture, at *node, operation adminapi.Operation[Q, A], request Q) (A, error) {
+	f.t.Helper()
+	return operation.Result(f.request(at, operation.Request(request, 30*time.Second)))
 }
 
 // authorizeAdministrator allows changing ACLs only with the administrator's group and address, so

@@ -125,13 +125,12 @@ func TestVolumeThatIsBeingOpenedIsNoProblem(t *testing.T) {
 	})
 }
 
-func TestSettingListsProblemsAndWarnings(t *testing.T) {
+func TestOperationListsProblemsAndWarnings(t *testing.T) {
 	playCluster(t, 1, nil, func(f *fixture) {
 		f.nodes[0].SetProblems("test", []declare.Problem{{Kind: declare.MirrorBehind}, {Kind: declare.MirrorStalled}})
-		response := f.request(f.nodes[0], &kmsg.DescribeConfigsRequest{Version: 4, Resources: []kmsg.DescribeConfigsRequestResource{
-			{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "1", ConfigNames: []string{"kaas.problems.all"}},
-		}}).(*kmsg.DescribeConfigsResponse)
-		if got := *response.Resources[0].Configs[0].Value; strings.Count(got, "Mirror") != 2 {
+		listed, err := operate(f, f.nodes[0], adminapi.OpListProblems, adminapi.None{})
+		must.Succeed(f.t, err)
+		if got := fmt.Sprint(listed); strings.Count(got, "Mirror") != 2 {
 			f.t.Errorf("the problems are %s", got)
 		}
 	})

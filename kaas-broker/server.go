@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/limits"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/listeners"
@@ -23,7 +24,13 @@ func (b *Broker) openServer(context.Context) (err error) {
 	b.streamsApps = streamsapps.New()
 	handlers := api.New(b.handlerDeps())
 	b.appender.handlers.Store(handlers)
-	b.apis = b.servedAPIs(handlers.Table())
+	operations, err := admin.New(b.operationDeps(handlers))
+	if err != nil {
+		return err
+	}
+	routes := handlers.Table()
+	operations.Mount(routes)
+	b.apis = b.servedAPIs(routes)
 	c := protocol.Config{
 		APIs: b.apis, CurrentFeatures: handlers.Features, Identity: &protocol.Identity{ClusterID: handlers.Broker.ClusterID, NodeID: handlers.Broker.NodeID},
 		Limits: b.serverLimits(), ConnectionMemory: func() int64 { return b.memory.Limit(limits.Connections) },
@@ -82,12 +89,9 @@ func (b *Broker) handlerDeps() api.Deps {
 		Targets:          b.cluster.Topics(),
 		Policies:         b.cluster.Policies(),
 		ActiveController: b.cluster.ActiveController(),
-		Standbys:         b.cluster,
 		Failures:         b.cluster.Failures(),
 		Changes:          &b.changes,
-		Mirrors:          b.cluster.Mirrors(),
 
-		Snapshots:     b.cluster.Snapshots(),
 		AwaitUnfenced: b.cluster.AwaitUnfenced, RefreshCatalog: b.cluster.Refresh,
 
 		Partitions:   b.partitions,
@@ -118,10 +122,22 @@ func (b *Broker) handlerDeps() api.Deps {
 		Traffic:        b.traffic,
 		DecodeCounters: b.decodeCounters,
 		Levels:         b.levels,
-		Problems:       b.observed.Problems,
-		Checkup:        b.checkup,
-		Server:         b.openedServer,
-		HasQuota:       b.throttle.LimitsProducer,
 		Logger:         b.log,
+	}
+}
+
+func (b *Broker) operationDeps(handlers *api.Handlers) admin.Deps {
+	return admin.Deps{
+		Kafka:         handlers,
+		Brokers:       b.cluster,
+		Partitions:    b.partitions,
+		Topics:        b.cluster.Topics(),
+		Snapshots:     b.cluster.Snapshots(),
+		Mirrors:       b.cluster.Mirrors(),
+		Problems:      b.observed.Problems,
+		Checkup:       b.checkup,
+		Connections:   b.openedServer,
+		HasQuota:      b.throttle.LimitsProducer,
+		MeterProvider: b.options.MeterProvider,
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
@@ -87,7 +86,7 @@ func TestInternalTopicsAreRefusedWithTheirReason(t *testing.T) {
 		id, _ := controller.parts.Catalog.TopicID("deleted")
 		must.Succeed(f.t, controller.term.Load().Keep(f.t.Context(), id, time.Hour))
 		time.Sleep(5 * time.Second)
-		expect(adminapi.RestoreTopicKey, kmsg.TopicInfo{Topic: "deleted", Configs: []kmsg.TopicInfoConfig{{Key: adminapi.RestoreTopicKey, Value: id.String()}}})
+		expect("kaas.restore.topic.id", kmsg.TopicInfo{Topic: "deleted", Configs: []kmsg.TopicInfoConfig{{Key: "kaas.restore.topic.id", Value: id.String()}}})
 
 		f.route(controller, &kmsg.AlterClientQuotasRequest{Entries: []kmsg.AlterClientQuotasRequestEntry{{
 			Entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: "user"}},

@@ -1,9 +1,7 @@
 package codec
 
 import (
-	"encoding/binary"
 	"reflect"
-	"slices"
 	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -16,9 +14,6 @@ const cutMark = "..."
 // bytes, such as an error message that quotes a client's name. Those are cut, and end in "...", so
 // one client's name cannot fail a list for all others. resp is not changed.
 //
-// The value of the only setting in a DescribeConfigs response of v4 or later is never cut. kaas
-// sends lists that way to its own tools, and only if they ask for them.
-//
 // The result is nil if an array or a byte string has more than 2³¹-1 elements.
 func AppendResponseBody(dst []byte, resp kmsg.Response) []byte {
 	if encoded := resp.AppendTo(dst); encoded != nil {
@@ -27,11 +22,6 @@ func AppendResponseBody(dst []byte, resp kmsg.Response) []byte {
 	fitted := reflect.New(reflect.TypeOf(resp)).Elem()
 	fitted.Set(reflect.ValueOf(resp))
 	fitStrings(fitted)
-	if r, is := resp.(*kmsg.DescribeConfigsResponse); is && r.IsFlexible() && len(r.Resources) == 1 {
-		if configs := r.Resources[0].Configs; len(configs) == 1 && configs[0].Value != nil {
-			return appendLongSetting(dst, fitted.Interface().(*kmsg.DescribeConfigsResponse), *configs[0].Value)
-		}
-	}
 	return fitted.Interface().(kmsg.Response).AppendTo(dst)
 }
 
@@ -67,21 +57,4 @@ func fitString(s string) string {
 		end--
 	}
 	return s[:end] + cutMark
-}
-
-// appendLongSetting splices in a value that kmsg reads but refuses to write. The encodings with a
-// null and with an empty value differ only in the byte that holds its length.
-func appendLongSetting(dst []byte, r *kmsg.DescribeConfigsResponse, value string) []byte {
-	setting := &r.Resources[0].Configs[0]
-	setting.Value = nil
-	null := r.AppendTo(nil)
-	setting.Value = new("")
-	for at, b := range r.AppendTo(nil) {
-		if b != null[at] {
-			dst = append(slices.Grow(dst, len(null)+binary.MaxVarintLen32+len(value)), null[:at]...)
-			dst = binary.AppendUvarint(dst, uint64(len(value))+1)
-			return append(append(dst, value...), null[at+1:]...)
-		}
-	}
-	return nil
 }

@@ -54,16 +54,3 @@ func TestOversizedStringsAreCut(t *testing.T) {
 	frame, _ := codec.AppendShareFetchResponse(nil, codec.RequestHeader{}, sent, nil)
 	expectCut(t, *readBack(t, sent, frame).ErrorMessage, long)
 }
-
-func TestOnlySettingOfAResponseMayBeLong(t *testing.T) {
-	list := strings.Repeat("topic,", 100_000)
-	sent := &kmsg.DescribeConfigsResponse{Version: 4, Resources: []kmsg.DescribeConfigsResponseResource{{
-		ResourceName: "1", Configs: []kmsg.DescribeConfigsResponseResourceConfig{{Name: "kaas.deleted.topics", Value: &list, ReadOnly: true}},
-	}}}
-	got := readBack(t, sent, codec.AppendResponse(nil, codec.RequestHeader{}, sent)).Resources[0].Configs[0]
-	if *got.Value != list || !got.ReadOnly {
-		t.Errorf("%d of %d bytes, read-only %t", len(*got.Value), len(list), got.ReadOnly)
-	}
-	sent.Version = 3
-	expectCut(t, *readBack(t, sent, codec.AppendResponse(nil, codec.RequestHeader{}, sent)).Resources[0].Configs[0].Value, list)
-}

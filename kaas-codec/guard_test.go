@@ -84,8 +84,8 @@ func TestGuardLengthsAndTags(t *testing.T) {
 		{"AlterUserScramCredentials null salt", 51, 0, "\x01\x02\x02u\x01\x00\x00\x10\x00\x00\x02p\x00\x00", "Upsertions: Salt: null"},
 
 		{"unknown tag", 60, 0, "\x00" + tagged(3), ""},
-		{"largest tag", 60, 0, "\x00" + tagged(128<<10), ""},
-		{"tag too large", 60, 0, "\x00" + tagged(128<<10+1), "tagged field longer"},
+		{"largest tag", 60, 0, "\x00" + tagged(2<<20), ""},
+		{"tag too large", 60, 0, "\x00" + tagged(2<<20+1), "tagged field longer"},
 		{"tag longer than the body", 60, 0, "\x00\x01\x63\x20x", "ends early"},
 		{"tag count without tags", 60, 0, "\x00\xff\xff\xff\xff\x07", "ends early"},
 		{"negative tag count", 60, 0, "\x00\xff\xff\xff\xff\x0f", "tag count above 31 bits"},

@@ -35,7 +35,7 @@ func TestParseRequestHeader(t *testing.T) {
 		{"seven bytes", "\x00\x12\x00\x00\x00\x00\x00", codec.RequestHeader{}, "", codec.ErrMalformed},
 		{"no client id", "\x00\x03\x00\x00\x00\x00\x00\x01", codec.RequestHeader{Key: 3, CorrelationID: 1}, "", codec.ErrMalformed},
 		{"client id longer than the frame", "\x00\x03\x00\x00\x00\x00\x00\x01\x7f\xffabc", codec.RequestHeader{Key: 3, CorrelationID: 1}, "", codec.ErrMalformed},
-		{"tag larger than 128 KiB", "\x00\x00\x00\x09\x00\x00\x00\x01\x00\x00\x01\x05\x81\x80\x08" + strings.Repeat("x", 128<<10+1), codec.RequestHeader{Version: 9, CorrelationID: 1}, "", codec.ErrMalformed},
+		{"tag larger than 2 MiB", "\x00\x00\x00\x09\x00\x00\x00\x01\x00\x00\x01\x05\x81\x80\x80\x01" + strings.Repeat("x", 2<<20+1), codec.RequestHeader{Version: 9, CorrelationID: 1}, "", codec.ErrMalformed},
 		{"tag count without tags", "\x00\x00\x00\x09\x00\x00\x00\x01\x00\x00\xff\xff\xff\xff\x0f", codec.RequestHeader{Version: 9, CorrelationID: 1}, "", codec.ErrMalformed},
 	}
 	for _, c := range cases {

@@ -7,8 +7,9 @@ import (
 
 const (
 	// maxTagSize bounds one tagged field. Kafka has no such bound; the largest
-	// that it defines in a request is far smaller.
-	maxTagSize = 128 << 10
+	// that it defines in a request is far smaller. kaas's own operations
+	// carry certificates in one.
+	maxTagSize = 2 << 20
 	// maxText is what a 16-bit length can say. Kafka refuses compact strings
 	// above it too.
 	maxText = math.MaxInt16

@@ -43,9 +43,7 @@ func Addressable(key kmsg.Key) bool { return addressableTags(key.Request()) != n
 
 func addressableTags(message any) *kmsg.Tags {
 	switch m := message.(type) {
-	case *kmsg.ElectLeadersRequest:
-		return &m.UnknownTags
-	case *kmsg.ElectLeadersResponse:
+	case *timedRequest:
 		return &m.UnknownTags
 	case *kmsg.DescribeConfigsRequest:
 		return &m.UnknownTags

@@ -8,18 +8,12 @@ import (
 	"strings"
 )
 
-// ClientsRequest is the tagged field of a DescribeConfigs request that names no resources. It lists
-// or closes connections of the addressed broker, but never the one on which it arrives.
-type ClientsRequest struct {
-	// Clients tells this request from a CheckupQuery.
-	Clients *ClientsQuery `json:"clients"`
-}
-
-// ClientsQuery needs DescribeConfigs on the cluster, or with Close, Alter.
+// ClientsQuery selects connections of the addressed broker, but never the one on which it arrives.
 type ClientsQuery struct {
 	ClientFilter
 
-	Close  bool `json:"close,omitzero"`
+	// Close makes the command line choose OpCloseClients.
+	Close  bool `json:"-"`
 	DryRun bool `json:"dryRun,omitzero"`
 	// CountOnly leaves the connections out of the response.
 	CountOnly bool `json:"countOnly,omitzero"`
@@ -66,10 +60,8 @@ func ParseClientAddress(text string) (network netip.Prefix, port uint16, _ error
 	return netip.PrefixFrom(address, address.BitLen()), port, nil
 }
 
-// ClientsResponse answers a ClientsRequest.
+// ClientsResponse answers a ClientsQuery.
 type ClientsResponse struct {
-	Outcome
-
 	Broker int32 `json:"broker"`
 	// ConnectionID identifies the request's connection.
 	ConnectionID string `json:"connectionId"`

@@ -1,7 +1,6 @@
 package adminapi
 
-// CloneTopic is the tagged field of a CreateTopics request that names no topics. The first request
-// starts the clone, and its repeats ask for the progress. The response has a CloneState.
+// CloneTopic starts a clone, and its repeats ask for the progress.
 type CloneTopic struct {
 	// Request is a random UUID, by which each controller recognizes a repeat.
 	Request string `json:"request"`
@@ -24,13 +23,11 @@ type CloneTopic struct {
 
 // CloneState is the progress or the result of a CloneTopic.
 type CloneState struct {
-	Outcome
-
 	// Started means that this request has started the clone.
 	Started bool `json:"started,omitzero"`
 	// Activity says what is being done, and what is left.
 	Activity string `json:"activity,omitempty"`
-	// Ended means that the topic exists, or that Outcome says why the clone has failed.
+	// Ended means that the topic exists, or that the clone has failed with the error of the response.
 	Ended bool `json:"ended,omitzero"`
 
 	// EscapesDeny means that an ACL denies reading the source, and none does so for the clone.
@@ -40,8 +37,6 @@ type CloneState struct {
 	// Groups are the source's committed offsets at the instant of the clone, which the client commits.
 	// They are empty with SeedGroups.
 	Groups []GroupOffsets `json:"groups,omitempty"`
-	// Seeding confirms SeedGroups. Only the command line of v0.0.10 reads it.
-	Seeding bool `json:"seeding,omitzero"`
 	// Seeded are the groups whose offsets the controller has written, or has skipped with an error.
 	Seeded []GroupOffsets `json:"seeded,omitempty"`
 	// DeniedGroups counts the groups that are left out, because the client lacks Read on them.

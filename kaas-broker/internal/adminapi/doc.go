@@ -1,6 +1,7 @@
-// Package adminapi defines the administrative requests that Kafka's protocol lacks: mirrors,
-// snapshots, soft-deleted topics, the sizes of tiers, standby brokers and the repair of a partition.
+// Package adminapi defines the administrative operations that Kafka's protocol lacks, such as
+// mirrors, snapshots and the repair of a partition. operations.go lists them, each with the types of
+// its request and its response. Package admin executes them.
 //
-// Each travels inside a Kafka request, so it uses the client's listener, authentication and ACLs.
-// A new request is JSON in a tagged field, written by Put and read by Get (DECISIONS.md).
+// An operation travels in an Envelope, inside a Kafka request, so it uses the client's listener and
+// authentication. A Field only adds to the answer of a real Kafka request.
 package adminapi

@@ -12,10 +12,14 @@ const tag = 0x6b61
 // Field lists the values of kaas's tagged field. Apache Kafka and older releases ignore the field
 // in a request, and respond without it.
 type Field interface {
-	ClientsRequest | ClientsResponse |
-		RepairRequest | RepairResponse | []TieredPartition | DrainRequest | DrainResponse | []BrokerRole |
-		SnapshotChange | Outcome | SnapshotQuery | SnapshotList | CloneTopic | CloneState | Coverage |
-		CheckDeletion | DeletionOutcomes | DeadLetters | CheckupQuery | Checkup
+	Envelope | Outdated | []TieredPartition | Coverage | CheckDeletion | DeletionOutcomes | DeadLetters
+}
+
+// Outdated refuses the tagged field of a command of v0.0.10.
+type Outdated struct {
+	Outcome
+	// Drain makes kaas brokers drain print the error.
+	Drain bool `json:"drain"`
 }
 
 // Put adds the field to a message.

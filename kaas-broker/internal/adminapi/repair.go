@@ -19,8 +19,7 @@ func RepairTopic(p declare.Problem) string {
 	return p.Topic
 }
 
-// RepairRequest is the tagged field of an ElectLeaders v2 request that names no topics. Brokers
-// that the partition is not assigned to answer NOT_LEADER_OR_FOLLOWER.
+// RepairRequest repairs a partition. Brokers that it is not assigned to answer NOT_LEADER_OR_FOLLOWER.
 type RepairRequest struct {
 	Topic     string `json:"topic"` // declare.CoordinatorTopic for a coordinator partition
 	Partition int32  `json:"partition"`
@@ -48,9 +47,9 @@ type UnfinishedTransaction struct {
 	Fenced    bool `json:"fenced,omitzero"`
 }
 
-// RepairResponse has a RepairReport unless ErrorCode is set.
+// RepairResponse answers a RepairRequest.
 type RepairResponse struct {
-	Report       RepairReport `json:"report"`
-	ErrorCode    int16        `json:"errorCode"`
-	ErrorMessage string       `json:"errorMessage"`
+	Report RepairReport `json:"report"`
+	// AssignedTo goes with NOT_LEADER_OR_FOLLOWER, and is the live broker to ask instead.
+	AssignedTo *int32 `json:"assignedTo,omitempty"`
 }

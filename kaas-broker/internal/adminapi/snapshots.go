@@ -1,17 +1,15 @@
 package adminapi
 
-import (
-	"fmt"
-	"time"
+import "time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-)
+// SnapshotRequest creates or deletes a snapshot.
+type SnapshotRequest[O CreateSnapshot | DeleteSnapshot] struct {
+	Name    string `json:"name"`
+	Options O      `json:"options"`
+	DryRun  bool   `json:"dryRun,omitzero"`
+}
 
-// The requests about snapshots travel in Kafka requests that every release forwards to the active
-// controller. A response without the field thus means that the controller has no snapshots.
-
-// SnapshotChange is the tagged field of an AlterPartitionReassignments request that names no
-// topics. The response has an Outcome. Exactly one of Create, Delete and Backup is set.
+// SnapshotChange is any change of the snapshots. Exactly one of Create, Delete and Backup is set.
 type SnapshotChange struct {
 	Name   string          `json:"name"`
 	Create *CreateSnapshot `json:"create,omitempty"`
@@ -48,8 +46,7 @@ type DeleteSnapshot struct {
 	ID string `json:"id,omitempty"`
 }
 
-// SnapshotQuery is the tagged field of a DescribeQuorum request that names no topics. The response
-// has a SnapshotList.
+// SnapshotQuery asks for a SnapshotList.
 type SnapshotQuery struct {
 	// Sizes asks for Snapshot.ExclusiveBytes, which takes a file call for each file.
 	Sizes bool `json:"sizes,omitzero"`
@@ -57,8 +54,6 @@ type SnapshotQuery struct {
 
 // SnapshotList is what the active controller knows of snapshots.
 type SnapshotList struct {
-	Outcome
-
 	// Snapshots are complete. The oldest comes first.
 	Snapshots []Snapshot `json:"snapshots"`
 	// Creations are the latest that this controller has started. Only the last can be running.
@@ -106,18 +101,4 @@ type SnapshotCreation struct {
 	Activity string `json:"activity,omitempty"`
 	// Error says why it has failed.
 	Error string `json:"error,omitempty"`
-}
-
-// Outcome is the error of a request, or the zero value.
-type Outcome struct {
-	ErrorCode    int16  `json:"errorCode,omitzero"`
-	ErrorMessage string `json:"errorMessage,omitempty"`
-}
-
-// Err returns nil, or an error with the broker's message that wraps a *kerr.Error.
-func (o Outcome) Err() error { return errorOf(o.ErrorCode, &o.ErrorMessage) }
-
-// Refuse returns an error that reaches the client with this code and message.
-func Refuse(code *kerr.Error, format string, arguments ...any) error {
-	return Outcome{code.Code, fmt.Sprintf(format, arguments...)}.Err()
 }

@@ -6,17 +6,18 @@ import (
 	"github.com/google/uuid"
 )
 
-// Apache Kafka and older releases do not know these keys, so they refuse a restore instead of
-// creating an empty topic.
-const (
-	// DeletedTopicsKey is a broker setting that is described only to a client that asks for nothing
-	// else, with DescribeConfigs v4 or later. Its value is a JSON array of DeletedTopic on the active
-	// controller, and null on other brokers.
-	DeletedTopicsKey = "kaas.deleted.topics"
-	// RestoreTopicKey restores a soft-deleted topic if it is the only setting of a topic in
-	// CreateTopics. The value is the id of the deleted topic, as a UUID.
-	RestoreTopicKey = "kaas.restore.topic.id"
-)
+// RestoreRequest brings a soft-deleted topic back.
+type RestoreRequest struct {
+	Topic  string    `json:"topic"`
+	ID     uuid.UUID `json:"id"`
+	DryRun bool      `json:"dryRun,omitzero"`
+}
+
+// RestoredTopic answers a RestoreRequest.
+type RestoredTopic struct {
+	// Partitions is 0 for a client without DescribeConfigs on the topic.
+	Partitions int32 `json:"partitions,omitzero"`
+}
 
 // DeletedTopic is a soft-deleted topic.
 type DeletedTopic struct {

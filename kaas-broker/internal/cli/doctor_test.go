@@ -254,21 +254,23 @@ func TestDoctorBesideAFailedBroker(t *testing.T) {
 	}
 }
 
-func TestDoctorBesideAnOlderRelease(t *testing.T) {
-	ignoreField := func(api protocol.API) protocol.API {
-		start := api.Start
-		api.Start = func(ctx context.Context, r *protocol.Request) protocol.FinishFunc {
-			if request, is := r.Message.(*kmsg.DescribeConfigsRequest); is {
-				request.UnknownTags = kmsg.Tags{}
-			}
-			return start(ctx, r)
+// ignoreOperations makes a broker answer kaas's own operations as Apache Kafka does.
+func ignoreOperations(api protocol.API) protocol.API {
+	start := api.Start
+	api.Start = func(ctx context.Context, r *protocol.Request) protocol.FinishFunc {
+		if request, is := r.Message.(*kmsg.DescribeConfigsRequest); is {
+			request.UnknownTags = kmsg.Tags{}
 		}
-		return api
+		return start(ctx, r)
 	}
+	return api
+}
+
+func TestDoctorBesideAnOlderRelease(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "report.tar.gz")
 	clustertest.Play(t, testcluster.Options{Brokers: 2, Adjust: func(p *testcluster.Process, o *broker.Options) {
 		if p.Node == 2 {
-			o.WrapAPI = ignoreField
+			o.WrapAPI = ignoreOperations
 		}
 	}}, func(s *clustertest.Site) {
 		s.Expect("doctor", "Not checked: broker 2: it runs Apache Kafka, or a release of kaas before v0.1.0")

@@ -1,15 +1,20 @@
 package cli_test
 
 import (
+	"bytes"
+	"context"
+	"sync/atomic"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
+	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
 func sourceConfig(t *testing.T, address string) string {
@@ -66,11 +71,21 @@ func TestMirror(t *testing.T) {
 
 func TestMirrorSendsNoCredentialsToKafka(t *testing.T) {
 	t.Parallel()
-	kafka := brokertest.Start(t)
-	kafka.Intercept(int16(kmsg.DescribeConfigs), -1, brokertest.Fail(kerr.InvalidRequest.Code))
-	changes := kafka.Intercept(int16(kmsg.IncrementalAlterConfigs), -1, brokertest.Fail(kerr.InvalidRequest.Code))
-	clitest.NewShell(t, kafka.Addr()).Expect("mirror create old"+sourceConfig(t, nowhere(t)), 1, "must name the kaas")
-	if changes.Hits() > 0 {
+	var sent atomic.Bool
+	watch := func(api protocol.API) protocol.API {
+		api = ignoreOperations(api)
+		start := api.Start
+		api.Start = func(ctx context.Context, r *protocol.Request) protocol.FinishFunc {
+			if bytes.Contains(r.Message.AppendTo(nil), []byte("bootstrap.servers")) {
+				sent.Store(true)
+			}
+			return start(ctx, r)
+		}
+		return api
+	}
+	kafka, _ := serveWith(t, broker.Options{WrapAPI: watch}, config.Input{})
+	clitest.NewShell(t, kafka.Addr("PLAINTEXT").String()).Expect("mirror create old"+sourceConfig(t, nowhere(t)), 1, "must name the kaas")
+	if sent.Load() {
 		t.Error("the command sent the source's properties")
 	}
 }

@@ -11,9 +11,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
@@ -245,9 +244,8 @@ func TestRepairRefusals(t *testing.T) {
 	b, _ := serve(t, nil, config.Input{Args: []string{"--override", "authorizer.class.name=" + config.StandardAuthorizer}})
 	clitest.NewShell(t, b.Addr("PLAINTEXT").String()).Expect("repair-partition __coordinator 0", 1, "CLUSTER_AUTHORIZATION_FAILED")
 
-	older := brokertest.Start(t)
-	older.Intercept(kmsg.ElectLeaders.Int16(), 1, brokertest.Fail(0))
-	clitest.NewShell(t, older.Addr()).Expect("repair-partition __coordinator 0", 1, "cannot repair partitions")
+	kafka, _ := serveWith(t, broker.Options{WrapAPI: ignoreOperations}, config.Input{})
+	clitest.NewShell(t, kafka.Addr("PLAINTEXT").String()).Expect("repair-partition __coordinator 0", 1, "cannot repair partitions")
 }
 
 // A serving broker does not verify what it sends, so the consumer finds the wrong CRC. The hint

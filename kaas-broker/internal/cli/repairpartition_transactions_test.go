@@ -118,9 +118,7 @@ func TestNoCommitIsDecidedWithKnownDamage(t *testing.T) {
 			}
 			// The bare request leaves the fencing to the broker, as an interrupted command does.
 			for _, broker := range s.producer.DiscoveredBrokers() {
-				request := kmsg.NewPtrElectLeadersRequest()
-				request.Topics = []kmsg.ElectLeadersRequestTopic{}
-				adminapi.Put(&request.UnknownTags, adminapi.RepairRequest{Topic: "orders", Partition: c.partition})
+				request := adminapi.OpRepairPartition.Request(adminapi.RepairRequest{Topic: "orders", Partition: c.partition}, time.Minute)
 				_, err := request.RequestWith(s.ctx, broker)
 				must.Succeed(s.t, err)
 			}

@@ -130,7 +130,7 @@ func (f *forwarder) send(ctx context.Context, request kmsg.Request, envelope pee
 		}
 		if mayHaveBegun(err) {
 			uncertain = fmt.Errorf("pass the request on to the controller: %w: %w", assignment.ErrUncertain, err)
-			if !f.handlers.Load().Find(envelope.Key).Repeatable {
+			if repeatable := f.handlers.Load().Find(envelope.Key).Repeatable; repeatable == nil || !repeatable(request) {
 				return nil, uncertain
 			}
 		}
@@ -159,6 +159,8 @@ func (f *forwarder) complete(envelope *peer.Request, request kmsg.Request) {
 	envelope.Timeout = forwardTimeout
 	if timed, is := request.(kmsg.TimeoutRequest); is {
 		envelope.Timeout = time.Duration(timed.Timeout()) * time.Millisecond
+	} else if operation, is := adminapi.EnvelopeOf(request); is {
+		envelope.Timeout = time.Duration(operation.TimeoutMillis) * time.Millisecond
 	}
 }
 

@@ -43,7 +43,7 @@ func TestOutcomeStaysUnknownIfTheLocalRepeatTimesOut(t *testing.T) {
 			return protocol.Reply{}, ctx.Err()
 		}
 		f.route(api.Table{{
-			Key: kmsg.CreateTopics, Repeatable: true, OnController: func(kmsg.Request) bool { return true },
+			Key: kmsg.CreateTopics, Repeatable: func(kmsg.Request) bool { return true }, OnController: func(kmsg.Request) bool { return true },
 			Start: func(context.Context, *protocol.Request) protocol.FinishFunc { return hang },
 		}})
 		_, err := f.send(t.Context(), &kmsg.CreateTopicsRequest{Version: 5, TimeoutMillis: 1000}, peer.Request{}, time.Now())

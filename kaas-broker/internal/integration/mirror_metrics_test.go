@@ -10,6 +10,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -19,9 +20,8 @@ func TestMirrorGaugesInDevMode(t *testing.T) {
 	serve(t, source)
 	serve(t, target)
 	change := func(keys map[string]string) {
-		response, err := adminapi.MirrorChangeRequest("old", keys).RequestWith(ctx, newClient(t, target))
+		_, err := admin.Call(ctx, admin.New(newClient(t, target), time.Minute), adminapi.OpChangeMirror, adminapi.MirrorChange{Name: "old", Keys: keys})
 		must.Succeed(t, err)
-		must.Succeed(t, adminapi.MirrorChangeResult(response))
 	}
 	await := func(gauge string, want map[string]int64) {
 		t.Helper()

@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
@@ -151,11 +152,10 @@ func TestRepairRecoversALostVolume(t *testing.T) {
 
 		volume := faultfs.NewCrash(0)
 		b := d.start(volume, d.store)
-		response, err := adminapi.MirrorChangeRequest("old", map[string]string{
+		_, err := admin.Call(d.Context(), admin.New(b.client, time.Minute), adminapi.OpChangeMirror, adminapi.MirrorChange{Name: "old", Keys: map[string]string{
 			adminapi.KeyCreate: "true", adminapi.KeySource: "bootstrap.servers=10.9.0.1:9092\n",
-		}).RequestWith(d.Context(), b.client)
+		}})
 		must.Succeed(d.T, err)
-		must.Succeed(d.T, adminapi.MirrorChangeResult(response))
 		b.create("orders", 1)
 		b.tier("orders", 0, "a")
 		b.set("mirrored", "remote.storage.enable", "true")

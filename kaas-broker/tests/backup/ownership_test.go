@@ -128,7 +128,10 @@ func ownership(t *testing.T, repository string) {
 	// A rollback reads the state and backs up, and the next upgrade continues.
 	original.Stop(t)
 	original.ResumeAs(t, harness.LastRelease(t).Binary(t))
-	c.expect(original, "status", 0, "Last backup")
+	status := harness.Command{Program: original.Program(), Arguments: []string{"status", "-b", original.Bootstrap()}}.Run(t)
+	if !strings.Contains(status, "Last backup") {
+		t.Errorf("the last release does not know the backup:\n%s", status)
+	}
 	c.backUpAsTheLastRelease(original)
 	original.Stop(t)
 	original.ResumeAs(t, harness.Binary(t))

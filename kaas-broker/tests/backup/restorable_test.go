@@ -17,7 +17,11 @@ func TestABackupAfterAMistakeKeepsTheOneBefore(t *testing.T) {
 	t.Parallel()
 	c, b := newConsole(t, t.TempDir()), harness.Start(t, harness.Options{})
 	old := func(line string) {
-		harness.Command{Program: harness.LastRelease(t).Binary(t), Arguments: strings.Fields(line + " -b " + b.Bootstrap()), Env: c.env}.Run(t)
+		b.Stop(t)
+		b.ResumeAs(t, harness.LastRelease(t).Binary(t))
+		harness.Command{Program: b.Program(), Arguments: strings.Fields(line + " -b " + b.Bootstrap()), Env: c.env}.Run(t)
+		b.Stop(t)
+		b.ResumeAs(t, harness.Binary(t))
 	}
 	c.expect(b, "produce -t orders one", 0)
 	c.expect(b, "produce -t part.0.json part", 0)

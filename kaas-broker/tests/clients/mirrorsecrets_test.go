@@ -9,8 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/mirrorcli"
 )
@@ -88,14 +87,11 @@ func TestMirrorShowsNoCredential(t *testing.T) {
 	}
 }
 
-// describeMirror returns the encoded response to a request for all keys of the mirror.
+// describeMirror returns the encoded response to a request for the status of the mirror.
 func describeMirror(t *testing.T, address string) string {
 	t.Helper()
-	const mirrorResource = 100
-	request := kmsg.NewPtrDescribeConfigsRequest()
-	request.IncludeSynonyms, request.IncludeDocumentation = true, true
-	request.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: mirrorResource, ResourceName: mirrorcli.Name}}
-	response, err := request.RequestWith(t.Context(), newFranz(t, address))
+	request := adminapi.OpDescribeMirrors.Request(adminapi.MirrorQuery{Name: mirrorcli.Name}, time.Minute)
+	response, err := request.RequestWith(t.Context(), newFranz(t, address).SeedBrokers()[0])
 	if err != nil {
 		t.Fatal(err)
 	}

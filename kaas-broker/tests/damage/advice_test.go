@@ -339,10 +339,11 @@ func TestAdviceOnOtherFiles(t *testing.T) {
 			o.flipBit(assignmentFile)
 			said := o.run(nil)
 			_, err := o.repair(said, bothVolumes)
-			request := kmsg.NewPtrElectLeadersRequest()
-			request.Topics = []kmsg.ElectLeadersRequestTopic{}
-			adminapi.Put(&request.UnknownTags, adminapi.RepairRequest{Topic: o.advice(err, `run kaas repair-partition -- (\S+) 0`)[1]})
-			o.run(func(r *running) { must.Succeed(o.T, r.do(request)) })
+			request := adminapi.RepairRequest{Topic: o.advice(err, `run kaas repair-partition -- (\S+) 0`)[1]}
+			o.run(func(r *running) {
+				_, err := r.repair(request)
+				must.Succeed(o.T, err)
+			})
 			o.mustRepair(said)
 		},
 	} {

@@ -226,17 +226,11 @@ func (s *site) repair(dryRun bool) (report adminapi.RepairReport) {
 }
 
 func (c *client) repair(r adminapi.RepairRequest) (adminapi.RepairReport, error) {
-	request := kmsg.NewPtrElectLeadersRequest()
-	request.Topics = []kmsg.ElectLeadersRequestTopic{} // nil would be all topics
-	adminapi.Put(&request.UnknownTags, r)
-	response, err := ask[*kmsg.ElectLeadersResponse](c, request)
+	response, err := ask[*kmsg.DescribeConfigsResponse](c, adminapi.OpRepairPartition.Request(r, time.Minute))
 	if err != nil {
 		return adminapi.RepairReport{}, err
 	}
-	answer, found, err := adminapi.Get[adminapi.RepairResponse](&response.UnknownTags)
-	if !found || answer.ErrorCode != 0 {
-		return answer.Report, errors.Join(err, fmt.Errorf("no report: %s", answer.ErrorMessage))
-	}
+	answer, err := adminapi.OpRepairPartition.Result(response)
 	return answer.Report, err
 }
 

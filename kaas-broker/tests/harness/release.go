@@ -109,6 +109,9 @@ func (r Release) Binary(t testing.TB) string {
 	return binary
 }
 
+// Program is the binary of kaas that the broker runs. Only its commands may call the broker's operations.
+func (b *Broker) Program() string { return b.process.(*kaas).binary }
+
 // SetBinary chooses the binary of kaas for the next start.
 func (b *Broker) SetBinary(binary string) { b.process.(*kaas).binary = binary }
 

@@ -2,10 +2,13 @@ package metrics
 
 import (
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 )
 
 func TestRetentionIsMeasured(t *testing.T) {
@@ -18,6 +21,19 @@ func TestRetentionIsMeasured(t *testing.T) {
 	}
 	written := m.await("kaas.topic.records", "topic=brief", 1)["kaas.topic.received"]["topic=brief"]
 	m.await("kaas.storage.retention.freed.bytes", "volume=default", written)
+}
+
+func TestOperationsAreCountedByName(t *testing.T) {
+	m := start(t, broker.Options{})
+	client := admin.New(m.client(), time.Minute)
+	if _, err := client.Snapshots(m.within(), adminapi.SnapshotQuery{}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := client.Mirror(m.within(), "unknown"); err == nil {
+		t.Fatal("an unknown mirror is described")
+	}
+	m.await("kaas.admin.operations", "operation=ListSnapshots,outcome=ok", 1)
+	m.await("kaas.admin.operations", "operation=DescribeMirrors,outcome=failed", 1)
 }
 
 // The count survives the restart that changes the controller.

@@ -76,7 +76,7 @@ func TestInterruptionMistakesAreFound(t *testing.T) {
 	finds(t, []string{"brokers"}, map[string]bubble.Change{
 		"a creation is not repeated at the next controller": {
 			File: internal + "kafka/api/table.go",
-			Old:  "Repeatable: true, // a topic remembers the request that created it",
+			Old:  "Repeatable: always, // a topic remembers the request that created it",
 		},
 	})
 }

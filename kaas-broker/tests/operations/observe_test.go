@@ -2,7 +2,6 @@ package operations
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -242,42 +241,34 @@ func (o *observer) access() error {
 
 // extensions lists what only kaas has.
 func (o *observer) extensions() error {
-	controller := toNode(o.controller)
-	described, err := call[*kmsg.DescribeConfigsResponse](o.client, controller, &kmsg.DescribeConfigsRequest{Version: 4, Resources: []kmsg.DescribeConfigsRequestResource{
-		{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: fmt.Sprint(o.controller), ConfigNames: []string{adminapi.DeletedTopicsKey}},
-	}})
+	deleted, err := askController(o, adminapi.OpListDeletedTopics, adminapi.None{})
 	if err != nil {
-		return err
-	}
-	var deleted []adminapi.DeletedTopic
-	if err := json.Unmarshal([]byte(*cmp.Or(described.Resources[0].Configs[0].Value, new("no controller"))), &deleted); err != nil {
 		return err
 	}
 	for _, t := range deleted {
 		o.view.Deleted[admin.FormatTopicID(t.ID)] = t.Name
 	}
-	if described, err = call[*kmsg.DescribeConfigsResponse](o.client, controller, adminapi.MirrorStatusRequest("")); err != nil {
-		return err
-	}
-	mirrors, err := adminapi.MirrorStatusResult(described)
+	mirrors, err := askController(o, adminapi.OpDescribeMirrors, adminapi.MirrorQuery{})
 	if err != nil {
 		return err
 	}
 	for _, m := range mirrors {
 		o.view.Mirrors = append(o.view.Mirrors, m.Name)
 	}
-	query := &kmsg.DescribeQuorumRequest{Version: 1}
-	adminapi.Put(&query.UnknownTags, adminapi.SnapshotQuery{})
-	quorum, err := call[*kmsg.DescribeQuorumResponse](o.client, controller, query)
-	if quorum == nil {
-		return err
-	}
-	list, _, err := adminapi.Get[adminapi.SnapshotList](&quorum.UnknownTags)
+	list, err := askController(o, adminapi.OpListSnapshots, adminapi.SnapshotQuery{})
 	for _, s := range list.Snapshots {
 		o.view.Snapshots[s.Name] = s.Error == ""
 	}
 	if slices.ContainsFunc(list.Creations, func(c adminapi.SnapshotCreation) bool { return c.Activity != "" }) {
 		return fmt.Errorf("a snapshot is being created: %+v", list.Creations)
 	}
-	return cmp.Or(err, list.Err())
+	return err
+}
+
+func askController[Q, A any](o *observer, operation adminapi.Operation[Q, A], request Q) (answer A, _ error) {
+	response, err := call[*kmsg.DescribeConfigsResponse](o.client, toNode(o.controller), operation.Request(request, 30*time.Second))
+	if err != nil {
+		return answer, err
+	}
+	return operation.Result(response)
 }

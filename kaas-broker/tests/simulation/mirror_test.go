@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
 )
 
@@ -192,14 +194,15 @@ func (m *migration) expectSourceRecords() (copied int) {
 
 func (m *migration) change(keys map[string]string) {
 	m.repeat(fmt.Sprint("change the mirror: ", keys), func(ctx context.Context, client *kgo.Client) error {
-		response, err := adminapi.MirrorChangeRequest(mirrorName, keys).RequestWith(ctx, client)
+		broker, err := route.Any(ctx, client)
 		if err != nil {
 			return err
 		}
-		if keys[adminapi.KeyDelete] != "" && response.Resources[0].ErrorCode == kerr.ResourceNotFound.Code {
+		_, err = route.Call(ctx, broker, adminapi.OpChangeMirror, adminapi.MirrorChange{Name: mirrorName, Keys: keys})
+		if keys[adminapi.KeyDelete] != "" && errors.Is(err, kerr.ResourceNotFound) {
 			return nil // by an attempt whose response was lost
 		}
-		return adminapi.MirrorChangeResult(response)
+		return err
 	})
 }
 
@@ -221,11 +224,11 @@ func (m *migration) awaitState(state adminapi.MirrorState) {
 }
 
 func mirrorStatus(ctx context.Context, client *kgo.Client, name string) ([]adminapi.MirrorStatus, error) {
-	response, err := adminapi.MirrorStatusRequest(name).RequestWith(ctx, client)
+	broker, err := route.Any(ctx, client)
 	if err != nil {
 		return nil, err
 	}
-	return adminapi.MirrorStatusResult(response)
+	return route.Call(ctx, broker, adminapi.OpDescribeMirrors, adminapi.MirrorQuery{Name: name})
 }
 
 func (r *run) steadyEnds() (all []int64) {

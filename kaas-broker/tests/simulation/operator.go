@@ -2,18 +2,16 @@ package simulation
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 )
@@ -177,20 +175,7 @@ func (o *operator) record(name partitionName, creation int, lost []gap, done boo
 func requestRepair(broker kmsg.Requestor, r adminapi.RepairRequest) (adminapi.RepairReport, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), repairTimeout)
 	defer cancel()
-	request := kmsg.NewPtrElectLeadersRequest()
-	request.Topics = []kmsg.ElectLeadersRequestTopic{} // nil would be all topics
-	adminapi.Put(&request.UnknownTags, r)
-	response, err := request.RequestWith(ctx, broker)
-	if err != nil {
-		return adminapi.RepairReport{}, err
-	}
-	answer, found, err := adminapi.Get[adminapi.RepairResponse](&response.UnknownTags)
-	switch {
-	case !found:
-		err = cmp.Or(kerr.ErrorForCode(response.ErrorCode), errors.New("the response has no report"))
-	case answer.ErrorCode != 0:
-		err = errors.New(answer.ErrorMessage)
-	}
+	answer, err := route.Call(ctx, broker, adminapi.OpRepairPartition, r)
 	return answer.Report, err
 }
 

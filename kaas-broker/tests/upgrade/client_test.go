@@ -3,6 +3,7 @@ package upgrade
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
@@ -15,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
@@ -29,6 +31,8 @@ const (
 type client struct {
 	t     *testing.T
 	kafka *kgo.Client
+	// release is the program of the brokers, and empty if they run this build.
+	release string
 }
 
 func connect(t *testing.T, bootstrap string, more ...kgo.Opt) *client {
@@ -41,6 +45,24 @@ func connect(t *testing.T, bootstrap string, more ...kgo.Opt) *client {
 	must.Succeed(t, err)
 	t.Cleanup(kafka.Close)
 	return &client{t: t, kafka: kafka}
+}
+
+// command runs the kaas command of the brokers' release, because no other may call their operations.
+func (c *client) command(arguments ...string) string {
+	c.t.Helper()
+	seeds := strings.Join(c.kafka.OptValue(kgo.SeedBrokers).([]string), ",")
+	program := c.release
+	if program == "" {
+		program = harness.Binary(c.t)
+	}
+	return harness.Command{Program: program, Arguments: append(arguments, "-b", seeds), Timeout: 2 * timeout}.Run(c.t)
+}
+
+// resultOf is command with the output in JSON.
+func resultOf[T any](c *client, arguments ...string) (result T) {
+	c.t.Helper()
+	must.Succeed(c.t, json.Unmarshal([]byte(c.command(append(arguments, "-o", "json")...)), &result))
+	return result
 }
 
 // partition names a partition of a topic.

@@ -17,7 +17,7 @@ func TestLastReleaseRepairsAPartitionWithKnownDamage(t *testing.T) {
 	broker := harness.Start(t, harness.Options{Dir: dir})
 	kaas := func(line string, status int, want string) {
 		t.Helper()
-		result := harness.Command{Program: harness.Binary(t), Arguments: append(strings.Fields(line), "-b", broker.Bootstrap())}.Try(t)
+		result := harness.Command{Program: broker.Program(), Arguments: append(strings.Fields(line), "-b", broker.Bootstrap())}.Try(t)
 		if result.Status != status || !strings.Contains(result.Output, want) {
 			t.Fatalf("kaas %s does not print %q: %+v", line, want, result)
 		}

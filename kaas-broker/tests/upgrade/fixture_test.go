@@ -109,7 +109,9 @@ func (f *fixture) fill(t *testing.T, binary, dir string) (cluster *harness.Clust
 		if f.isCluster() {
 			cluster.Settle(t)
 		}
-		return connect(t, cluster.Bootstrap())
+		c := connect(t, cluster.Bootstrap())
+		c.release = binary
+		return c
 	}
 
 	w := &workload{client: settle(), fixture: f}

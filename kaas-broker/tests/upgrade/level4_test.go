@@ -3,6 +3,8 @@ package upgrade
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -105,10 +107,9 @@ func (w *workload) useMirror() {
 		}})
 	}
 	source.commit(mirroredGroup, member{Generation: -1}, mirrored, 2)
-	w.do(adminapi.MirrorChangeRequest(mirrorName, map[string]string{
-		adminapi.KeyCreate: "true", adminapi.KeySource: "bootstrap.servers=" + sourceAddress,
-		adminapi.KeyExcludeTopics: "private-.*", adminapi.KeyMaxBytesPerSecond: "1000000",
-	}))
+	properties := filepath.Join(w.t.TempDir(), "source.properties")
+	must.Succeed(w.t, os.WriteFile(properties, []byte("bootstrap.servers="+sourceAddress), 0o600))
+	w.command("mirror", "create", mirrorName, "--source-config", properties, "--exclude-topics", "private-.*", "--max-bytes-per-second", "1000000")
 	w.awaitCommitted(mirroredGroup, mirrored, 2)
 	w.promote(promoted)
 	w.produce(w.batch(promoted, nil, "local=1"))
@@ -124,27 +125,10 @@ func (f *fixture) continueMirror(c *client) {
 	must.Succeed(c.t, difference("mirrored records", c.committed(mirrored), lines{"copied=1", "copied=2", "local=1"}))
 }
 
-func (c *client) promote(p partition) {
-	c.do(adminapi.MirrorChangeRequest(mirrorName, map[string]string{adminapi.KeyPromote: p.topic}))
-	harness.Eventually(c.t, timeout, func() error {
-		topics := c.mirrorStatus().Topics
-		for _, topic := range topics {
-			if topic.Name == p.topic && topic.State == adminapi.StatePromoted {
-				return nil
-			}
-		}
-		return fmt.Errorf("%s is not promoted: %+v", p.topic, topics)
-	})
-}
-
-func (c *client) mirrorStatus() adminapi.MirrorStatus {
-	all, err := adminapi.MirrorStatusResult(ask[*kmsg.DescribeConfigsResponse](c, adminapi.MirrorStatusRequest(mirrorName)))
-	must.Succeed(c.t, err)
-	return all[0]
-}
+func (c *client) promote(p partition) { c.command("mirror", "promote", mirrorName, p.topic) }
 
 func (c *client) mirror(observation) (found lines) {
-	s := c.mirrorStatus()
+	s := resultOf[adminapi.MirrorStatus](c, "mirror", "describe", mirrorName)
 	found.addf("cluster %s at %s, topics '%s' without '%s', groups '%s', %d bytes/s",
 		s.SourceClusterID, s.BootstrapServers, s.TopicPattern, s.ExcludeTopicPattern, s.GroupPattern, s.MaxBytesPerSecond)
 	for _, topic := range s.Topics {

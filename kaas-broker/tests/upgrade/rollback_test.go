@@ -22,6 +22,7 @@ func TestLastReleaseOpensTheDataOfThisBuild(t *testing.T) {
 	cluster.Resume(t)
 	cluster.Settle(t)
 	c := connect(t, cluster.Bootstrap())
+	c.release = released
 	c.compare(f.Seen)
 	f.continueClients(c)
 }

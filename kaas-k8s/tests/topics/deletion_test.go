@@ -73,7 +73,7 @@ func TestTopicThatAClientRestoresGetsAResource(t *testing.T) {
 		id := c.topic("orders").ID
 		c.delete("orders")
 		c.settle()
-		c.create("orders", -1, map[string]string{"kaas.restore.topic.id": id.String()})
+		c.restoreAsClient("orders", id.String())
 		c.settle()
 		o := c.api.Find("orders")
 		if c.state(id) != assignment.Live || o == nil || o.Spec.Partitions != 2 || o.Status.TopicID != id.String() {

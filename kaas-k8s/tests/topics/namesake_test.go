@@ -63,7 +63,7 @@ func TestRevertedResourceAnnouncesExpiringRecords(t *testing.T) {
 
 func TestResourcePassesFromAnEmptyNamesake(t *testing.T) {
 	for name, restore := range map[string]func(c *cluster, id string){
-		"command":    func(c *cluster, id string) { c.create("orders", -1, map[string]string{"kaas.restore.topic.id": id}) },
+		"command":    func(c *cluster, id string) { c.restoreAsClient("orders", id) },
 		"annotation": func(c *cluster, id string) { c.annotate("orders", topics.TopicIDAnnotation, id) },
 	} {
 		for _, gitWins := range []bool{false, true} {

@@ -3,8 +3,10 @@ package topics_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"os"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -180,9 +182,7 @@ func (c *cluster) create(name string, partitions int32, config map[string]string
 	c.t.Helper()
 	asked := kmsg.NewCreateTopicsRequestTopic()
 	asked.Topic, asked.NumPartitions, asked.ReplicationFactor = name, partitions, 1
-	if partitions == -1 {
-		asked.ReplicationFactor = -1
-	}
+
 	for key, value := range config {
 		asked.Configs = append(asked.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: &value})
 	}
@@ -191,6 +191,23 @@ func (c *cluster) create(name string, partitions int32, config map[string]string
 	response, err := request.RequestWith(c.t.Context(), c.client)
 	if err == nil {
 		err = kerr.ErrorForCode(response.Topics[0].ErrorCode)
+	}
+	c.failUnlessCanceled(err)
+}
+
+// restoreAsClient sends the request of kaas topics restore, whose types are internal to the broker.
+func (c *cluster) restoreAsClient(name, id string) {
+	c.t.Helper()
+	const envelopeTag = 0x6b61
+	request := kmsg.NewPtrDescribeConfigsRequest()
+	request.UnknownTags.Set(envelopeTag, fmt.Appendf(nil, `{"operation":"RestoreTopic","timeoutMillis":30000,"body":{"topic":%q,"id":%q}}`, name, id))
+	response, err := request.RequestWith(c.t.Context(), c.client.SeedBrokers()[0])
+	if err == nil {
+		response.UnknownTags.Each(func(_ uint32, envelope []byte) {
+			if strings.Contains(string(envelope), "errorCode") {
+				err = errors.New(string(envelope))
+			}
+		})
 	}
 	c.failUnlessCanceled(err)
 }

@@ -18,10 +18,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
-// Key is the broker setting that lists a broker's problems, as a JSON array of declare.Problem. It is
-// described only to a client that asks for nothing else, with DescribeConfigs v4 or later.
-const Key = "kaas.problems.all"
-
 // logInterval is how often Log looks for changes. That also starts the grace periods of the finder.
 const logInterval = time.Second
 

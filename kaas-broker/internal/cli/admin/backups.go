@@ -11,7 +11,6 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/saturate"
@@ -28,24 +27,19 @@ func (c *Client) Backups(ctx context.Context) (state adminapi.BackupState, last 
 
 // ChangeBackup sends a step of a backup, and repeats it for at most the client's timeout.
 func (c *Client) ChangeBackup(ctx context.Context, change adminapi.BackupChange) error {
-	return (&relay{client: c}).ask(ctx, func(ctx context.Context, broker kmsg.Requestor) error {
-		return c.requestSnapshotChange(ctx, broker, adminapi.SnapshotChange{Backup: &change})
-	})
+	_, err := Call(ctx, c, adminapi.OpChangeBackup, change)
+	return unlessKaas(err, errNoSnapshots)
 }
 
 // DeleteSnapshot deletes the snapshot that has o.ID, and repeats that for at most the client's timeout.
 func (c *Client) DeleteSnapshot(ctx context.Context, name string, o adminapi.DeleteSnapshot) error {
-	return (&relay{client: c}).ask(ctx, func(ctx context.Context, broker kmsg.Requestor) error {
-		return c.requestSnapshotChange(ctx, broker, adminapi.SnapshotChange{Name: name, Delete: &o})
-	})
+	return c.changeSnapshot(ctx, adminapi.SnapshotChange{Name: name, Delete: &o})
 }
 
 // CheckBackedUp is the dry run of deleting a snapshot as backed up.
 func (c *Client) CheckBackedUp(ctx context.Context, s adminapi.Snapshot) error {
 	change := adminapi.SnapshotChange{Name: s.Name, Delete: &adminapi.DeleteSnapshot{ID: s.ID, BackedUp: true}, DryRun: true}
-	return (&relay{client: c}).ask(ctx, func(ctx context.Context, broker kmsg.Requestor) error {
-		return c.requestSnapshotChange(ctx, broker, change)
-	})
+	return c.changeSnapshot(ctx, change)
 }
 
 // HasRecords reports whether any of the topics exists with that id, and has ever had a record.

@@ -43,7 +43,7 @@ func (c *Client) SetDrained(ctx context.Context, id int32, drained, dryRun bool)
 	}
 	if err = requestDrain(ctx, broker, id, drained); err == nil {
 		err = retry(ctx, func() error {
-			_, roles, err := describeBrokers(ctx, broker)
+			roles, err := brokerRoles(ctx, broker)
 			return cmp.Or(err, drainProgress(roles, id, drained))
 		}, errUnfinished)
 	}
@@ -124,7 +124,7 @@ func (c *Client) checkRunning(ctx context.Context, id int32) error {
 }
 
 func checkSuccessor(ctx context.Context, broker kmsg.Requestor, id int32) error {
-	_, roles, err := describeBrokers(ctx, broker)
+	roles, err := brokerRoles(ctx, broker)
 	succeeds := func(r adminapi.BrokerRole) bool { return r.Broker != id && outranksDrained(r) }
 	if err == nil && !slices.ContainsFunc(roles, succeeds) {
 		return errors.New("no other broker can take its partitions")
@@ -133,18 +133,12 @@ func checkSuccessor(ctx context.Context, broker kmsg.Requestor, id int32) error 
 }
 
 func requestDrain(ctx context.Context, broker kmsg.Requestor, id int32, drained bool) error {
-	request := kmsg.NewPtrElectLeadersRequest()
-	request.Topics = []kmsg.ElectLeadersRequestTopic{} // nil would be all topics
-	adminapi.Put(&request.UnknownTags, adminapi.DrainRequest{Broker: id, Drain: &drained})
-	response, err := request.RequestWith(ctx, broker)
-	if err != nil {
-		return err
+	operation := adminapi.OpUndrainBroker
+	if drained {
+		operation = adminapi.OpDrainBroker
 	}
-	answer, _, err := adminapi.Get[adminapi.DrainResponse](&response.UnknownTags)
-	if err = cmp.Or(kerr.ErrorForCode(response.ErrorCode), err); err == nil && answer.Drain == nil {
-		err = errCannotDrain
-	}
-	return cmp.Or(err, errorOf(answer.ErrorCode, &answer.ErrorMessage))
+	_, err := route.Call(ctx, broker, operation, adminapi.DrainRequest{Broker: id})
+	return unlessKaas(withCode(err), errCannotDrain)
 }
 
 // drainProgress returns nil once the active controller has executed the request.
@@ -170,20 +164,27 @@ func outranksDrained(r adminapi.BrokerRole) bool {
 	return slices.Contains(milder, assignment.Standby(r.Standby))
 }
 
-// describeBrokers returns no fenced brokers for Kafka before 4.0, and roles only for kaas.
-func describeBrokers(ctx context.Context, broker kmsg.Requestor) (fenced []BrokerStatus, roles []adminapi.BrokerRole, err error) {
+// brokerRoles returns none for Apache Kafka, and without Describe on the cluster.
+func brokerRoles(ctx context.Context, broker kmsg.Requestor) ([]adminapi.BrokerRole, error) {
+	roles, err := route.Call(ctx, broker, adminapi.OpListBrokers, adminapi.None{})
+	if errors.Is(err, adminapi.ErrNotKaas) || errors.Is(err, kerr.ClusterAuthorizationFailed) {
+		return nil, nil
+	}
+	return roles, err
+}
+
+// fencedBrokers returns none for Kafka before 4.0, and after an error.
+func fencedBrokers(ctx context.Context, broker kmsg.Requestor) (fenced []BrokerStatus) {
 	request := kmsg.NewPtrDescribeClusterRequest()
 	request.IncludeFencedBrokers = true
-	adminapi.Put(&request.UnknownTags, []adminapi.BrokerRole{})
 	response, err := request.RequestWith(ctx, broker)
 	if err != nil {
-		return nil, nil, err
+		return nil
 	}
 	for _, b := range response.Brokers {
 		if b.IsFenced {
 			fenced = append(fenced, BrokerStatus{ID: b.NodeID, Address: address(b.Host, b.Port), Rack: b.Rack, State: brokerFenced})
 		}
 	}
-	roles, _, err = adminapi.Get[[]adminapi.BrokerRole](&response.UnknownTags)
-	return fenced, roles, err
+	return fenced
 }

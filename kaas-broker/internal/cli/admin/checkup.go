@@ -113,19 +113,14 @@ func (c *Client) askFenced(ctx context.Context, fenced []BrokerSurvey, query adm
 }
 
 func checkup(ctx context.Context, broker kmsg.Requestor, query adminapi.CheckupQuery) BrokerSurvey {
-	request := kmsg.NewPtrDescribeConfigsRequest()
-	adminapi.Put(&request.UnknownTags, query)
 	sent := time.Now()
-	response, err := request.RequestWith(ctx, broker)
-	if errors.Is(err, context.DeadlineExceeded) {
+	answer, err := route.Call(ctx, broker, adminapi.OpCheckup, query)
+	switch denied := errors.Is(err, kerr.ClusterAuthorizationFailed); {
+	case errors.Is(err, context.DeadlineExceeded):
 		return BrokerSurvey{Err: errSilent}
-	} else if err != nil {
+	case !isAnswer(err):
 		return BrokerSurvey{Err: fmt.Errorf("it does not answer: %w", err)}
-	}
-	answer, found, err := adminapi.Get[adminapi.Checkup](&response.UnknownTags)
-	denied := errors.Is(answer.Err(), kerr.ClusterAuthorizationFailed)
-	switch err = cmp.Or(err, answer.Err()); {
-	case !found:
+	case errors.Is(err, adminapi.ErrNotKaas):
 		return BrokerSurvey{Err: errNoCheckup}
 	case denied && query.Diagnostics:
 		return checkup(ctx, broker, adminapi.CheckupQuery{})

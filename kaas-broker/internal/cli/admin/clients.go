@@ -87,7 +87,7 @@ func (c *Client) brokersWithClients(ctx context.Context, only []int32) (ids, fen
 	var roles []adminapi.BrokerRole
 	broker, err := route.Any(ctx, c.raw)
 	if err == nil {
-		_, roles, err = describeBrokers(ctx, broker)
+		roles, err = brokerRoles(ctx, broker)
 	}
 	if err != nil {
 		return nil, nil, fmt.Errorf("list the brokers: %w", err)
@@ -109,18 +109,18 @@ func (c *Client) brokersWithClients(ctx context.Context, only []int32) (ids, fen
 	return slices.Compact(slices.Sorted(slices.Values(ids))), fenced, nil
 }
 
-func queryClients(ctx context.Context, broker kmsg.Requestor, query adminapi.ClientsQuery) (answer adminapi.ClientsResponse, _ error) {
-	request := kmsg.NewPtrDescribeConfigsRequest()
-	adminapi.Put(&request.UnknownTags, adminapi.ClientsRequest{Clients: &query})
-	response, err := request.RequestWith(ctx, broker)
-	if errors.Is(err, context.DeadlineExceeded) {
-		return answer, errSilent
-	} else if err != nil {
-		return answer, fmt.Errorf("it does not answer: %w", err)
+func queryClients(ctx context.Context, broker kmsg.Requestor, query adminapi.ClientsQuery) (adminapi.ClientsResponse, error) {
+	operation := adminapi.OpListClients
+	if query.Close {
+		operation = adminapi.OpCloseClients
 	}
-	answer, _, err = adminapi.Get[adminapi.ClientsResponse](&response.UnknownTags)
-	switch err = cmp.Or(err, answer.Err()); {
-	case err == nil && answer.ConnectionID == "":
+	answer, err := route.Call(ctx, broker, operation, query)
+	switch {
+	case errors.Is(err, context.DeadlineExceeded):
+		err = errSilent
+	case !isAnswer(err):
+		err = fmt.Errorf("it does not answer: %w", err)
+	case errors.Is(err, adminapi.ErrNotKaas):
 		err = ErrNoClientList
 	case query.Close:
 		err = needsAlter(err)

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	backoff "github.com/kaas-rs/kaas/kaas-storage/retry"
 )
@@ -89,11 +90,16 @@ func (c *Client) awaitClone(ctx context.Context, request adminapi.CloneTopic, pr
 	controller := &relay{client: c}
 	pause := backoff.Backoff{Initial: 10 * time.Millisecond, Max: maxSnapshotPoll}
 	for starts := 0; ; {
+		var failure error // of a clone that has ended, which a repeat cannot cure
 		err := controller.ask(ctx, func(ctx context.Context, broker kmsg.Requestor) (err error) {
-			state, err = c.requestClone(ctx, broker, request)
+			state, err = route.Call(ctx, broker, adminapi.OpCloneTopic, request)
+			if state.Ended {
+				failure = err
+				return nil
+			}
 			return err
 		})
-		if err = cmp.Or(err, state.Err()); err != nil || state.Ended {
+		if err = cmp.Or(unlessKaas(err, errNoClones), failure); err != nil || state.Ended {
 			return state, err
 		}
 		if state.Started {
@@ -106,25 +112,6 @@ func (c *Client) awaitClone(ctx context.Context, request adminapi.CloneTopic, pr
 			return state, err
 		}
 	}
-}
-
-// requestClone leaves the errors that a repeat cannot cure in the state.
-func (c *Client) requestClone(ctx context.Context, broker kmsg.Requestor, clone adminapi.CloneTopic) (adminapi.CloneState, error) {
-	request := kmsg.NewPtrCreateTopicsRequest()
-	request.TimeoutMillis = c.timeoutMillis
-	adminapi.Put(&request.UnknownTags, clone)
-	response, err := request.RequestWith(ctx, broker)
-	if err != nil {
-		return adminapi.CloneState{}, err
-	}
-	state, found, err := adminapi.Get[adminapi.CloneState](&response.UnknownTags)
-	switch code := state.ErrorCode; {
-	case !found:
-		return state, errNoClones
-	case !state.Ended && (code == kerr.NotController.Code || code == kerr.RequestTimedOut.Code):
-		return state, state.Err()
-	}
-	return state, err
 }
 
 func (c *Client) commitOffsets(ctx context.Context, topic string, g adminapi.GroupOffsets) Outcome {

@@ -11,7 +11,6 @@ import (
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 )
@@ -24,21 +23,15 @@ var errNoImports = errors.New("the active controller cannot restore topics from 
 // CheckImport is the dry run of an import's creation.
 func (c *Client) CheckImport(ctx context.Context, name string, request adminapi.NewImport) error {
 	create := &adminapi.CreateSnapshot{Request: uuid.NewString(), Import: &request}
-	return c.changeImport(ctx, adminapi.SnapshotChange{Name: name, Create: create, DryRun: true})
+	return c.changeSnapshot(ctx, adminapi.SnapshotChange{Name: name, Create: create, DryRun: true})
 }
 
 // DeleteImport removes an import, or cancels its creation. An unknown name is no error.
 func (c *Client) DeleteImport(ctx context.Context, name string) error {
-	if err := c.changeImport(ctx, adminapi.SnapshotChange{Name: name, Delete: &adminapi.DeleteSnapshot{}}); !errors.Is(err, kerr.ResourceNotFound) {
+	if err := c.changeSnapshot(ctx, adminapi.SnapshotChange{Name: name, Delete: &adminapi.DeleteSnapshot{}}); !errors.Is(err, kerr.ResourceNotFound) {
 		return err
 	}
 	return nil
-}
-
-func (c *Client) changeImport(ctx context.Context, change adminapi.SnapshotChange) error {
-	return (&relay{client: c}).ask(ctx, func(ctx context.Context, broker kmsg.Requestor) error {
-		return c.requestSnapshotChange(ctx, broker, change)
-	})
 }
 
 // CheckImportedTopic checks the client's ACLs, and whether the topic can be created. It needs no

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/google/uuid"
-	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 )
@@ -22,27 +21,13 @@ const mirrorPollInterval = 250 * time.Millisecond
 
 var errNoMirrors = errors.New("this cluster has no mirrors: it is not kaas; --bootstrap-server must name the kaas that holds the copy")
 
-// askController repeats a request through a controller failover, for at most the client's timeout.
-func (c *Client) askController(ctx context.Context, attempt func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(c.timeoutMillis)*time.Millisecond)
-	defer cancel()
-	err := retry(ctx, func() error { return attempt(ctx) }, kerr.RequestTimedOut)
-	if errors.Is(err, kerr.InvalidRequest) {
-		return fmt.Errorf("%w (%w)", errNoMirrors, err)
-	}
-	return err
-}
-
 // Mirrors returns the status of one mirror, or of all if the name is empty.
-func (c *Client) Mirrors(ctx context.Context, name string) (all []adminapi.MirrorStatus, err error) {
-	err = c.askController(ctx, func(ctx context.Context) error {
-		response, err := adminapi.MirrorStatusRequest(name).RequestWith(ctx, c.raw)
-		if err == nil {
-			all, err = adminapi.MirrorStatusResult(response)
-		}
-		return err
-	})
-	return append([]adminapi.MirrorStatus{}, all...), err
+func (c *Client) Mirrors(ctx context.Context, name string) ([]adminapi.MirrorStatus, error) {
+	all, err := Call(ctx, c, adminapi.OpDescribeMirrors, adminapi.MirrorQuery{Name: name})
+	if err == nil && name != "" && len(all) != 1 {
+		err = ErrNoAnswer
+	}
+	return append([]adminapi.MirrorStatus{}, all...), unlessKaas(err, errNoMirrors)
 }
 
 // Mirror returns the status of a mirror. The name must not be empty.
@@ -113,15 +98,8 @@ func (c *Client) WatchMirror(ctx context.Context, name string, interval time.Dur
 }
 
 func (c *Client) setMirror(ctx context.Context, name string, keys map[string]string, dryRun bool) error {
-	return c.askController(ctx, func(ctx context.Context) error {
-		request := adminapi.MirrorChangeRequest(name, keys)
-		request.ValidateOnly = dryRun
-		response, err := request.RequestWith(ctx, c.raw)
-		if err != nil {
-			return err
-		}
-		return adminapi.MirrorChangeResult(response)
-	})
+	_, err := Call(ctx, c, adminapi.OpChangeMirror, adminapi.MirrorChange{Name: name, Keys: keys, DryRun: dryRun})
+	return unlessKaas(err, errNoMirrors)
 }
 
 // NewMirror is the result of CreateMirror.
@@ -157,7 +135,7 @@ func (c *Client) CreateMirror(ctx context.Context, name string, options map[stri
 	if err != nil {
 		created.Warnings = append(created.Warnings, "its topics are still being created; see kaas mirror describe "+name)
 	} else if created.Status != nil {
-		created.Findings = c.findings(ctx, created.Status, adminapi.KeyCheck)
+		created.Findings = c.findings(ctx, created.Status, false)
 	}
 	return []NewMirror{created}, nil
 }

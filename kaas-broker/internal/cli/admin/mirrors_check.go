@@ -12,22 +12,15 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 )
 
-func readMirrorKey[T any](ctx context.Context, c *Client, name, key string) (value T, err error) {
-	err = c.askController(ctx, func(ctx context.Context) error {
-		value, err = adminapi.ReadMirror[T](ctx, c.raw, name, key)
-		return err
-	})
-	return value, err
-}
-
 // CheckMirror lists what will not arrive from a mirror's source, or will behave differently here.
 func (c *Client) CheckMirror(ctx context.Context, name string) ([]adminapi.Finding, error) {
-	return readMirrorKey[[]adminapi.Finding](ctx, c, name, adminapi.KeyCheck)
+	found, err := Call(ctx, c, adminapi.OpCheckMirror, adminapi.MirrorCheck{Name: name})
+	return found, unlessKaas(err, errNoMirrors)
 }
 
-// findings is for a command that goes on if the check fails. key selects the check.
-func (c *Client) findings(ctx context.Context, s *adminapi.MirrorStatus, key string) []adminapi.Finding {
-	found, err := readMirrorKey[[]adminapi.Finding](ctx, c, s.Name, key)
+// findings is for a command that goes on if the check fails. An offline one does not read the source.
+func (c *Client) findings(ctx context.Context, s *adminapi.MirrorStatus, offline bool) []adminapi.Finding {
+	found, err := Call(ctx, c, adminapi.OpCheckMirror, adminapi.MirrorCheck{Name: s.Name, Offline: offline})
 	if err == nil {
 		return found
 	}
@@ -59,7 +52,7 @@ func (c *Client) PlanResync(ctx context.Context, name string) ([]Resync, error) 
 		if t.ID == uuid.Nil || !t.NotCopied() && t.State != adminapi.StateFailed {
 			continue
 		}
-		records, err := readMirrorKey[[]adminapi.LocalRecords](ctx, c, name, adminapi.KeyLocalRecords+t.ID.String())
+		records, err := Call(ctx, c, adminapi.OpListLocalRecords, adminapi.LocalRecordsQuery{Name: name, TopicID: t.ID})
 		if err != nil && !errors.Is(err, kerr.InvalidConfig) {
 			return nil, fmt.Errorf("compare %s with the source: %w", t.Name, err)
 		}

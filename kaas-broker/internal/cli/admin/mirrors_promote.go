@@ -79,11 +79,11 @@ func (c *Client) Promote(ctx context.Context, p Promotion, waiting func([]admina
 	if err != nil {
 		return nil, err
 	}
-	action, check := adminapi.KeyPromote, adminapi.KeyCheck
+	action := adminapi.KeyPromote
 	if p.Force {
-		action, check = adminapi.KeyForcePromote, adminapi.KeyCheckOffline
+		action = adminapi.KeyForcePromote
 	}
-	for _, f := range c.findings(ctx, s, check) {
+	for _, f := range c.findings(ctx, s, action == adminapi.KeyForcePromote) {
 		p.Warn(f)
 	}
 	if err := c.setMirror(ctx, p.Mirror, p.keys(action), p.DryRun); err != nil {

@@ -1,14 +1,12 @@
 package admin
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
@@ -164,66 +162,32 @@ func (c *Client) requestRepair(ctx context.Context, r adminapi.RepairRequest) (r
 	searching, cancel := context.WithTimeout(ctx, assignmentTimeout)
 	defer cancel()
 	err = retry(searching, func() (err error) {
-		report, err = c.askEachBroker(ctx, r)
+		report, err = c.askAssignedBroker(ctx, r)
 		return err
 	})
 	return report, err
 }
 
-// askEachBroker asks all brokers at once, because metadata does not say which one an offline
-// partition is assigned to. Only that one acts.
-func (c *Client) askEachBroker(ctx context.Context, r adminapi.RepairRequest) (adminapi.RepairReport, error) {
-	brokers, err := c.liveBrokers(ctx)
-	if err != nil {
-		return adminapi.RepairReport{}, err
-	}
-	ctx, cancel := context.WithCancel(ctx)
+// askAssignedBroker begins at any broker, because metadata does not say which one an offline partition
+// is assigned to.
+func (c *Client) askAssignedBroker(ctx context.Context, r adminapi.RepairRequest) (adminapi.RepairReport, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout()+checkTimeout)
 	defer cancel()
-	type answer struct {
-		report adminapi.RepairReport
-		err    error
+	broker, err := route.Any(ctx, c.raw)
+	if err != nil {
+		return adminapi.RepairReport{}, fmt.Errorf("list the brokers: %w", err)
 	}
-	answers := make(chan answer, len(brokers))
-	for _, id := range brokers {
-		go func() { // ends with ctx
-			report, err := c.askBroker(ctx, id, r)
-			answers <- answer{report, err}
-		}()
-	}
-	// NOT_LEADER_OR_FOLLOWER is the normal answer of all brokers but one. Of the other errors the
-	// first is returned, unless it only says that a broker is too old.
-	var failure error
-	elsewhere := WithMessage(kerr.NotLeaderForPartition, "no broker that answers has the partition; see kaas status")
-	for range brokers {
-		a := <-answers
-		switch {
-		case a.err == nil:
-			return a.report, nil
-		case errors.Is(a.err, kerr.NotLeaderForPartition):
-		case failure == nil || errors.Is(failure, errCannotRepair):
-			failure = a.err
+	answer, err := route.Call(ctx, broker, adminapi.OpRepairPartition, r)
+	if to := answer.AssignedTo; to != nil {
+		answer, err = route.Call(ctx, route.To(ctx, c.raw, *to), adminapi.OpRepairPartition, r)
+		if !isAnswer(err) {
+			err = brokerFailure(*to, err)
 		}
 	}
-	return adminapi.RepairReport{}, cmp.Or(failure, elsewhere)
-}
-
-// askBroker sends the repair as a tagged field of an ElectLeaders request that names no partition.
-// A broker that does not know the field elects nothing, and answers without it.
-func (c *Client) askBroker(ctx context.Context, id int32, r adminapi.RepairRequest) (adminapi.RepairReport, error) {
-	request := kmsg.NewPtrElectLeadersRequest()
-	request.Topics = []kmsg.ElectLeadersRequestTopic{} // nil would be all topics
-	request.TimeoutMillis = c.timeoutMillis
-	adminapi.Put(&request.UnknownTags, r)
-	response, err := request.RequestWith(ctx, route.To(ctx, c.raw, id))
-	if err != nil {
-		return adminapi.RepairReport{}, fmt.Errorf("broker %d: %w", id, err)
+	if errors.Is(err, kerr.NotLeaderForPartition) {
+		return answer.Report, WithMessage(err, "no broker that answers has the partition; see kaas status")
 	}
-	answer, found, err := adminapi.Get[adminapi.RepairResponse](&response.UnknownTags)
-	err = cmp.Or(kerr.ErrorForCode(response.ErrorCode), err)
-	if err == nil && !found {
-		err = errCannotRepair
-	}
-	return answer.Report, cmp.Or(err, errorOf(answer.ErrorCode, &answer.ErrorMessage))
+	return answer.Report, unlessKaas(withCode(err), errCannotRepair)
 }
 
 func (c *Client) liveBrokers(ctx context.Context) ([]int32, error) {

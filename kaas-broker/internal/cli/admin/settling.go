@@ -19,7 +19,7 @@ func (c *Client) runningBrokers(ctx context.Context) ([]int32, error) {
 		return nil, err
 	}
 	if broker, err := route.Any(ctx, c.raw); err == nil {
-		_, roles, _ := describeBrokers(ctx, broker) // only kaas has roles
+		roles, _ := brokerRoles(ctx, broker) // only kaas has roles
 		ids = append(ids, settlingBrokers(roles, ids)...)
 	}
 	return ids, nil

@@ -12,7 +12,6 @@ import (
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
@@ -67,7 +66,7 @@ func (c *Client) CreateSnapshot(ctx context.Context, name string, o adminapi.Cre
 			starts++
 			// An interrupted caller deletes the snapshot, which must not overtake this request.
 			err = controller.ask(context.WithoutCancel(ctx), func(ctx context.Context, broker kmsg.Requestor) error {
-				return c.requestSnapshotChange(ctx, broker, adminapi.SnapshotChange{Name: name, Create: &o})
+				return requestSnapshotChange(ctx, broker, adminapi.SnapshotChange{Name: name, Create: &o})
 			})
 			if errors.Is(err, kerr.ReassignmentInProgress) { // another client was faster
 				starts, err = starts-1, nil
@@ -88,7 +87,7 @@ func (c *Client) ChangeSnapshot(ctx context.Context, change adminapi.SnapshotCha
 	}
 	broker, err := route.Any(ctx, c.raw)
 	if err == nil {
-		err = retry(ctx, func() error { return c.requestSnapshotChange(ctx, broker, change) })
+		err = unlessKaas(retry(ctx, func() error { return requestSnapshotChange(ctx, broker, change) }), errNoSnapshots)
 	}
 	if ifExists && errors.Is(err, kerr.ResourceNotFound) {
 		outcome.Action, err = Unchanged, nil
@@ -130,88 +129,42 @@ func (c *Client) warnOfGaps(ctx context.Context, o *Outcome, allowIncomplete boo
 	}
 }
 
-// relay reaches the active controller through one broker, for as long as that answers. Metadata may
-// still name a controller that has died.
-type relay struct {
-	client *Client
-	broker *kgo.Broker // nil: not chosen
-}
-
-var errConnectionLost = errors.New("the connection was lost")
-
-// ask repeats a request that may be repeated, for at most the client's timeout.
-func (r *relay) ask(ctx context.Context, request func(context.Context, kmsg.Requestor) error) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(r.client.timeoutMillis)*time.Millisecond)
-	defer cancel()
-	return retry(ctx, func() (err error) {
-		if r.broker == nil {
-			r.broker, err = route.Any(ctx, r.client.raw)
-		}
-		if err == nil {
-			err = request(ctx, r.broker)
-		}
-		if err != nil {
-			r.broker = nil
-		}
-		if _, answered := errors.AsType[*kerr.Error](err); err == nil || answered || errors.Is(err, errNoSnapshots) {
-			return err
-		}
-		return fmt.Errorf("%w: %w", errConnectionLost, err)
-	}, errConnectionLost, kerr.RequestTimedOut)
-}
-
 func (r *relay) snapshots(ctx context.Context, query adminapi.SnapshotQuery) (list adminapi.SnapshotList, err error) {
 	err = r.ask(ctx, func(ctx context.Context, broker kmsg.Requestor) error {
-		list, err = listSnapshots(ctx, broker, query)
+		list, err = route.Call(ctx, broker, adminapi.OpListSnapshots, query)
 		return err
 	})
-	return list, err
+	return list, unlessKaas(withCodeIfDenied(err), errNoSnapshots)
 }
 
-func (c *Client) requestSnapshotChange(ctx context.Context, broker kmsg.Requestor, change adminapi.SnapshotChange) error {
-	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	request.TimeoutMillis = c.timeoutMillis
-	adminapi.Put(&request.UnknownTags, change)
-	response, err := request.RequestWith(ctx, broker)
-	switch {
-	case err != nil:
-		return err
-	case response.ErrorCode == kerr.ClusterAuthorizationFailed.Code:
-		return WithMessage(kerr.ClusterAuthorizationFailed, "creating or deleting a snapshot needs an ACL for Alter on the cluster")
-	case response.ErrorCode != 0:
-		return errorOf(response.ErrorCode, response.ErrorMessage)
-	}
-	outcome, found, err := adminapi.Get[adminapi.Outcome](&response.UnknownTags)
-	if !found {
-		return errNoSnapshots
-	}
-	return cmp.Or(err, outcome.Err())
+// changeSnapshot repeats a change for at most the client's timeout.
+func (c *Client) changeSnapshot(ctx context.Context, change adminapi.SnapshotChange) error {
+	err := (&relay{client: c}).ask(ctx, func(ctx context.Context, broker kmsg.Requestor) error {
+		return requestSnapshotChange(ctx, broker, change)
+	})
+	return unlessKaas(err, errNoSnapshots)
 }
 
-func listSnapshots(ctx context.Context, broker kmsg.Requestor, query adminapi.SnapshotQuery) (list adminapi.SnapshotList, _ error) {
-	request := kmsg.NewPtrDescribeQuorumRequest()
-	if served, err := servesAPI(ctx, broker, request.Key()); !served {
-		return list, cmp.Or(err, errNoSnapshots)
+func requestSnapshotChange(ctx context.Context, broker kmsg.Requestor, change adminapi.SnapshotChange) (err error) {
+	if change.Create != nil {
+		request := adminapi.SnapshotRequest[adminapi.CreateSnapshot]{Name: change.Name, Options: *change.Create, DryRun: change.DryRun}
+		_, err = route.Call(ctx, broker, adminapi.OpCreateSnapshot, request)
+	} else {
+		request := adminapi.SnapshotRequest[adminapi.DeleteSnapshot]{Name: change.Name, Options: *change.Delete, DryRun: change.DryRun}
+		_, err = route.Call(ctx, broker, adminapi.OpDeleteSnapshot, request)
 	}
-	adminapi.Put(&request.UnknownTags, query)
-	response, err := request.RequestWith(ctx, broker)
-	if err != nil {
-		return list, err
-	}
-	list, found, err := adminapi.Get[adminapi.SnapshotList](&response.UnknownTags)
-	switch refused := kerr.ErrorForCode(response.ErrorCode); {
-	case errors.Is(refused, kerr.ClusterAuthorizationFailed):
-		return list, WithMessage(refused, "snapshots need an ACL on the cluster: Describe to list them, and Alter to change them")
-	case errors.Is(refused, kerr.RequestTimedOut):
-		return list, refused
-	case !found:
-		return list, errNoSnapshots
-	}
-	return list, cmp.Or(err, list.Err())
+	return withCodeIfDenied(err)
 }
 
 // addSnapshots adds nothing after an error, which the check of the controller reports.
 func (s *Status) addSnapshots(ctx context.Context, broker kmsg.Requestor) {
-	list, _ := listSnapshots(ctx, broker, adminapi.SnapshotQuery{})
+	list, _ := route.Call(ctx, broker, adminapi.OpListSnapshots, adminapi.SnapshotQuery{})
 	s.Snapshots, s.LastBackup = list.Snapshots, list.LastBackup
+}
+
+func withCodeIfDenied(err error) error {
+	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
+		return withCode(err)
+	}
+	return err
 }

@@ -113,7 +113,8 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	quorumCtx, skipQuorum := context.WithCancel(ctx)
 	defer skipQuorum()
 	checks.Go(func() { quorum, quorumErr = awaitQuorum(quorumCtx, live) })
-	checks.Go(func() { fenced, roles, _ = describeBrokers(ctx, live) }) // Kafka before 2.8 lacks the API
+	checks.Go(func() { fenced = fencedBrokers(ctx, live) })
+	checks.Go(func() { roles, _ = brokerRoles(ctx, live) })
 	checks.Go(func() {
 		software = c.identify(ctx, ids)
 		if software == kaas {

@@ -2,15 +2,15 @@ package admin
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
-	"strconv"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
@@ -33,12 +33,9 @@ func (c *Client) reportedProblems(ctx context.Context, brokers []int32) (all []d
 }
 
 // problemsOf returns none for Apache Kafka.
-func (c *Client) problemsOf(ctx context.Context, broker int32) (list []declare.Problem, err error) {
-	settings, err := c.settings(ctx, BrokerResource(strconv.Itoa(int(broker))), problems.Key)
-	if err == nil && len(settings) == 1 && settings[0].Key == problems.Key && settings[0].Value != nil {
-		err = json.Unmarshal([]byte(*settings[0].Value), &list)
-	}
-	return list, err
+func (c *Client) problemsOf(ctx context.Context, broker int32) ([]declare.Problem, error) {
+	list, err := route.Call(ctx, route.To(ctx, c.raw, broker), adminapi.OpListProblems, adminapi.None{})
+	return list, unlessKaas(err, nil)
 }
 
 // reports says whether a broker has listed such a problem. The command then skips its own check,
@@ -82,6 +79,8 @@ func (s *Status) addReported(brokers []int32, errs []error) {
 		switch b := s.broker(brokers[i]); {
 		case errors.Is(err, kerr.ClusterAuthorizationFailed):
 			s.ProblemsUnknown = true
+		case errors.Is(err, adminapi.ErrOldBroker):
+			s.problemf("broker %d did not list its problems: %v", brokers[i], err)
 		case err != nil && b != nil && b.State == brokerUp:
 			s.problemf("broker %d did not list its problems", b.ID)
 		}

@@ -11,8 +11,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/logdirs"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
@@ -118,15 +120,15 @@ func (c *Client) identify(ctx context.Context, brokers []int32) implementation {
 	answers := make(chan error, len(brokers))
 	for _, id := range brokers {
 		go func() { // ends with ctx
-			_, err := c.deletedTopicsOf(ctx, id)
+			_, err := route.Call(ctx, route.To(ctx, c.raw, id), adminapi.OpListProblems, adminapi.None{})
 			answers <- err
 		}()
 	}
 	for range brokers {
 		switch err := <-answers; {
-		case err == nil:
+		case err == nil, errors.Is(err, adminapi.ErrOldBroker):
 			return kaas
-		case errors.Is(err, ErrNoSoftDeletion):
+		case errors.Is(err, adminapi.ErrNotKaas):
 			return apacheKafka
 		case errors.Is(err, kerr.ClusterAuthorizationFailed):
 			return unidentified

@@ -3,20 +3,18 @@ package admin
 import (
 	"context"
 	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/google/uuid"
-	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 )
 
-// ErrNoSoftDeletion means that the cluster is Apache Kafka, or an older kaas.
+// ErrNoSoftDeletion means that the cluster is Apache Kafka.
 var ErrNoSoftDeletion = errors.New("this cluster cannot list or restore soft-deleted topics: that is a feature of kaas")
 
 // FormatTopicID writes an id as Kafka's tools do.
@@ -31,40 +29,12 @@ func ParseTopicID(text string) (uuid.UUID, error) {
 }
 
 // DeletedTopics lists the soft-deleted topics that the client may describe.
-func (c *Client) DeletedTopics(ctx context.Context) (topics []adminapi.DeletedTopic, err error) {
-	err = retry(ctx, func() error {
-		cluster, err := c.adm.BrokerMetadata(ctx)
-		if err != nil {
-			return err
-		}
-		if cluster.Controller < 0 {
-			return kerr.NotController
-		}
-		list, err := c.deletedTopicsOf(ctx, cluster.Controller)
-		if err != nil {
-			return err
-		}
-		if list == nil {
-			return kerr.NotController
-		}
-		return json.Unmarshal([]byte(*list), &topics)
-	})
-	if err != nil && !errors.Is(err, ErrNoSoftDeletion) {
+func (c *Client) DeletedTopics(ctx context.Context) ([]adminapi.DeletedTopic, error) {
+	topics, err := Call(ctx, c, adminapi.OpListDeletedTopics, adminapi.None{})
+	if err != nil && !errors.Is(err, adminapi.ErrNotKaas) {
 		return nil, fmt.Errorf("list soft-deleted topics: %w", err)
 	}
-	return topics, err
-}
-
-// deletedTopicsOf returns nil if the broker is not the active controller.
-func (c *Client) deletedTopicsOf(ctx context.Context, broker int32) (*string, error) {
-	settings, err := c.settings(ctx, BrokerResource(strconv.Itoa(int(broker))), adminapi.DeletedTopicsKey)
-	if err != nil {
-		return nil, err
-	}
-	if len(settings) != 1 || settings[0].Key != adminapi.DeletedTopicsKey {
-		return nil, ErrNoSoftDeletion
-	}
-	return settings[0].Value, nil
+	return topics, unlessKaas(err, ErrNoSoftDeletion)
 }
 
 // DeletedTopicNames lists the names of DeletedTopics.
@@ -88,18 +58,22 @@ func (c *Client) RestoreTopic(ctx context.Context, name string, id uuid.UUID, dr
 			return nil, err
 		}
 	}
-	spec := NewTopic{Partitions: -1, Replicas: -1, Config: map[string]string{adminapi.RestoreTopicKey: id.String()}}
 	warnings := c.NamesakeWarnings(ctx, name)
-	outcomes, err := c.CreateTopics(ctx, []string{name}, spec, dryRun)
-	for i := range outcomes {
-		o := &outcomes[i]
-		if o.Action = Restored; o.Error == "" {
-			o.Warnings = append(o.Warnings, warnings...)
-			o.Warnings = append(o.Warnings, pausedWarning(name, "restored"))
-		}
-		o.Changes = slices.DeleteFunc(o.Changes, func(c Change) bool { return c.Key == adminapi.RestoreTopicKey })
+	broker, err := route.Any(ctx, c.raw)
+	if err != nil {
+		return nil, fmt.Errorf("restore the topic: %w", err)
 	}
-	return outcomes, err
+	var restored adminapi.RestoredTopic
+	err = retry(ctx, func() (err error) {
+		restored, err = route.Call(ctx, broker, adminapi.OpRestoreTopic, adminapi.RestoreRequest{Topic: name, ID: id, DryRun: dryRun})
+		return err
+	})
+	o := Outcome{Name: name, Action: Restored, Warnings: slices.Concat(NewTopicWarnings(name, nil), warnings, []string{pausedWarning(name, "restored")})}
+	if restored.Partitions > 0 {
+		o.Changes = []Change{{Key: keyPartitions, To: text(restored.Partitions)}}
+	}
+	o.finish(dryRun, unlessKaas(withCode(err), ErrNoSoftDeletion))
+	return []Outcome{o}, nil
 }
 
 func onlyDeleted(deleted []adminapi.DeletedTopic, name string) (id uuid.UUID, err error) {

@@ -7,8 +7,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
@@ -18,7 +16,7 @@ import (
 
 // look compares topics with their manifests and changes nothing. What is impossible is among the
 // Errors of its row; the error is that of the connection.
-func look(ctx context.Context, cluster kmsg.Requestor, topics []manifest.Topic, defaults brokerDefaults) ([]Change, error) {
+func look(ctx context.Context, cluster *admin.Client, topics []manifest.Topic, defaults brokerDefaults) ([]Change, error) {
 	states, err := describe(ctx, cluster, topics)
 	if err != nil {
 		return nil, err
@@ -56,11 +54,10 @@ func removesPause(s Setting) bool {
 }
 
 // inheritedSettings returns what mirrors have copied from the defaults of their sources, by topic.
-// A manifest does not remove those. Brokers that refuse the request for good have none.
-func inheritedSettings(ctx context.Context, cluster kmsg.Requestor) (map[string]map[string]string, error) {
-	inherited, err := adminapi.ReadMirror[map[string]map[string]string](ctx, cluster, "", adminapi.KeyInherited)
-	refusal, refused := errors.AsType[*adminapi.MirrorError](err)
-	if err == nil || errors.Is(err, adminapi.ErrUnknownKey) || refused && !refusal.Code.Retriable {
+// A manifest does not remove those. Apache Kafka has none.
+func inheritedSettings(ctx context.Context, cluster *admin.Client) (map[string]map[string]string, error) {
+	inherited, err := admin.Call(ctx, cluster, adminapi.OpListInheritedSettings, adminapi.None{})
+	if err == nil || errors.Is(err, adminapi.ErrNotKaas) {
 		return inherited, nil
 	}
 	return nil, fmt.Errorf("read the settings that mirrors have copied: %w", err)

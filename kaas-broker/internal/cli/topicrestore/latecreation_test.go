@@ -20,7 +20,7 @@ type lateCreation struct {
 }
 
 func (c lateCreation) Write(request []byte) (int, error) {
-	if !bytes.Contains(request, []byte(`"create":`)) || bytes.Contains(request, []byte(`"dryRun":`)) {
+	if !bytes.Contains(request, []byte(`"operation":"CreateSnapshot"`)) || bytes.Contains(request, []byte(`"dryRun":`)) {
 		return c.Conn.Write(request)
 	}
 	late := bytes.Clone(request)

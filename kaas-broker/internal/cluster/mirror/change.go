@@ -28,7 +28,7 @@ const (
 var validName = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9._-]{0,252}$`)
 
 // Change sets keys of a mirror, as package adminapi defines them. The error is an
-// *adminapi.MirrorError, or one of the stores of topics, assignment and policy.
+// *adminapi.RefusalError, or one of the stores of topics, assignment and policy.
 func (g *Manager) Change(ctx context.Context, name string, keys map[string]string, validateOnly bool) error {
 	action, err := actionOf(keys)
 	if err != nil {
@@ -198,7 +198,7 @@ func checkNew(p *policy.Policy, name string, d policy.Mirror) (exists bool, _ er
 	d.ClusterID = present.ClusterID
 	switch {
 	case exists && (present.Final || scopeOf(present) != scopeOf(d) || present.MaxBytesPerSecond != d.MaxBytesPerSecond):
-		return true, &adminapi.MirrorError{
+		return true, &adminapi.RefusalError{
 			Code: kerr.DuplicateResource, Message: fmt.Sprintf("mirror %s already exists; change it with kaas mirror alter, or choose another name", name),
 		}
 	case !exists && len(p.Mirrors) >= maxMirrors:

@@ -17,11 +17,11 @@ var (
 
 // refuse returns the error for a change that cannot be made.
 func refuse(format string, arguments ...any) error {
-	return &adminapi.MirrorError{Code: kerr.InvalidConfig, Message: fmt.Sprintf(format, arguments...)}
+	return &adminapi.RefusalError{Code: kerr.InvalidConfig, Message: fmt.Sprintf(format, arguments...)}
 }
 
 func notFound(name string) error {
-	return &adminapi.MirrorError{Code: kerr.ResourceNotFound, Message: fmt.Sprintf("there is no mirror %.255q; see kaas mirror list", name)}
+	return &adminapi.RefusalError{Code: kerr.ResourceNotFound, Message: fmt.Sprintf("there is no mirror %.255q; see kaas mirror list", name)}
 }
 
 // temporaryError is a refusal that may end by itself. A client gets the error at once, and a

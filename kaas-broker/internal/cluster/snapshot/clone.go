@@ -50,7 +50,7 @@ func (m *Manager) advanceClone(request adminapi.CloneTopic, mayRead func(string)
 	if i := slices.IndexFunc(m.creations, func(c *creation) bool { return c.clone != nil && reflect.DeepEqual(*c.clone, request) }); i >= 0 {
 		c := m.creations[i]
 		if c.activity != "" || c.failure != nil {
-			return adminapi.CloneState{Activity: c.activity, Ended: c.activity == "", Seeding: request.SeedGroups}, true, c.failure
+			return adminapi.CloneState{Activity: c.activity, Ended: c.activity == ""}, true, c.failure
 		}
 		state := c.result
 		state.Ended = true
@@ -64,7 +64,7 @@ func (m *Manager) advanceClone(request adminapi.CloneTopic, mayRead func(string)
 	}
 	c := &creation{CreateSnapshot: adminapi.CreateSnapshot{Request: request.Request}, name: request.Target, clone: &request, mayRead: mayRead}
 	m.startLocked(c)
-	return adminapi.CloneState{Started: true, Activity: c.activity, Seeding: request.SeedGroups}, true, nil
+	return adminapi.CloneState{Started: true, Activity: c.activity}, true, nil
 }
 
 // checkClone refuses what the attempts would refuse before they link. A dry run links nothing, so it

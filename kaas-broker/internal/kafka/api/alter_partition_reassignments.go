@@ -12,7 +12,6 @@ package api
 // Deviations:
 //   - No records are copied, and the leader changes without an election.
 //   - Canceling a reassignment does not restore the previous replica list.
-//   - A tagged field of kaas's own carries `kaas snapshots create` and `delete`.
 
 import (
 	"cmp"
@@ -47,9 +46,6 @@ func (h *Handlers) alterPartitionReassignments(
 		response.ErrorCode, response.ErrorMessage = plainly(refused)
 	} else {
 		response.AllowReplicationFactorChange = request.AllowReplicationFactorChange
-		changing, cancel := context.WithDeadline(ctx, deadlineOf(r, request.TimeoutMillis).until)
-		defer cancel()
-		h.answerSnapshotChange(changing, &request.UnknownTags, &response.UnknownTags)
 	}
 	snapshot := h.Catalog.Snapshot()
 	var all []*reassignment
@@ -82,7 +78,7 @@ func (h *Handlers) alterPartitionReassignments(
 func (h *Handlers) checkReassignment(
 	snapshot *catalog.Snapshot, name string, wanted *kmsg.AlterPartitionAssignmentsRequestTopicPartition, allowFactorChange bool,
 ) (key assignment.Key, to int32, err error) {
-	topic, err := findPartition(snapshot, name, wanted.Partition)
+	topic, err := FindPartition(snapshot, name, wanted.Partition)
 	if err != nil {
 		return key, NoBroker, err
 	}

@@ -107,7 +107,7 @@ func (h *Handlers) checkRelocation(snapshot *catalog.Snapshot, one *relocation) 
 	if _, err := h.Volumes.Volume(members[i].Name); err != nil {
 		return "", err
 	}
-	topic, err := findPartition(snapshot, one.partition.topic, one.partition.index)
+	topic, err := FindPartition(snapshot, one.partition.topic, one.partition.index)
 	if err != nil {
 		return "", err
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -65,8 +64,6 @@ func (h *Handlers) checkResource(resource configResource) error {
 			return refuse(kerr.InvalidRequest, "the group id must not be empty: the defaults of groups are broker settings")
 		}
 		return nil
-	case adminapi.MirrorResourceType:
-		return refuse(kerr.InvalidRequest, "a mirror must be the only resource of IncrementalAlterConfigs, or of DescribeConfigs v4 or later")
 	default:
 		return refuse(kerr.InvalidRequest, "unknown resource type %d", int8(resource.kind))
 	}

@@ -17,16 +17,12 @@ package api
 //   - validate_only returns no topic id (Kafka: one that is never used).
 //   - Two names in one request that differ only in dots and underscores collide.
 //   - A topic has at most 10,000 partitions.
-// The only setting kaas.restore.topic.id restores a soft-deleted topic instead of creating one.
-// A tagged field clones a topic.
 
 import (
 	"cmp"
 	"context"
 	"strings"
-	"time"
 
-	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -39,27 +35,20 @@ import (
 
 // creation is the state of one topic of a request.
 type creation struct {
-	wanted  *kmsg.CreateTopicsRequestTopic
-	new     metastore.NewTopic
-	restore uuid.UUID      // of the soft-deleted topic that is wanted instead of a new one
-	topic   *catalog.Topic // the result
-	err     error
+	wanted *kmsg.CreateTopicsRequestTopic
+	new    metastore.NewTopic
+	topic  *catalog.Topic // the result
+	err    error
 }
 
 func (h *Handlers) createTopics(ctx context.Context, r *protocol.Request, request *kmsg.CreateTopicsRequest) (kmsg.Response, error) {
 	creations := h.planTopics(ctx, r.Conn, request)
 	client := deadlineOf(r, request.TimeoutMillis)
-	h.restoreTopics(ctx, client, creations, request.ValidateOnly)
 	h.executeCreations(ctx, client, creations, request.ValidateOnly)
 	response := responseTo[*kmsg.CreateTopicsResponse](request)
-	h.answerClone(ctx, r, request, &response.UnknownTags)
 	for _, c := range creations {
 		if c.err == nil && !request.ValidateOnly {
-			until := client.until
-			if c.restore != uuid.Nil && time.Until(until) > leaderWait { // a damaged partition gets no leader
-				until = time.Now().Add(leaderWait)
-			}
-			h.awaitServed(ctx, c.topic, 0, until)
+			h.awaitServed(ctx, c.topic, 0, client.until)
 		}
 		response.Topics = append(response.Topics, h.createdTopic(ctx, r.Conn, c))
 	}
@@ -89,10 +78,7 @@ func (h *Handlers) planTopics(ctx context.Context, conn *protocol.Conn, request 
 				c.topic = topic
 				break
 			}
-			if isRestore(c.wanted) {
-				c.restore, c.err = h.planRestore(conn, c.wanted)
-				break
-			}
+
 			c.new, c.err = h.planTopic(snapshot, c.wanted)
 			total.add(c.new.Partitions)
 		}

@@ -232,3 +232,10 @@ func (h *Handlers) remove(ctx context.Context, client requestDeadline, removals 
 		one.err = cmp.Or(err, one.err)
 	}
 }
+
+func outcomeOf(err error) adminapi.Outcome {
+	if err == nil {
+		return adminapi.Outcome{}
+	}
+	return adminapi.Outcome{ErrorCode: codeOf(err), ErrorMessage: err.Error()}
+}

@@ -13,8 +13,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kaas-rs/kaas/kaas-auth"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
@@ -49,9 +47,7 @@ func (h *Handlers) describeCluster(ctx context.Context, r *protocol.Request, req
 			}
 		}
 	}
-	if adminapi.Has(&request.UnknownTags) && h.Standbys != nil && h.mayCluster(r.Conn, auth.Describe) {
-		adminapi.Put(&response.UnknownTags, brokerRoles(h.Standbys.Assignment()))
-	}
+
 	if request.IncludeClusterAuthorizedOperations {
 		response.ClusterAuthorizedOperations = h.clusterOperationsFor(r.Conn)
 	}

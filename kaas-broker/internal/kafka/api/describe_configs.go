@@ -15,9 +15,7 @@ package api
 //   - The loggers are those of kaas (package loglevel).
 //   - If a request repeats a resource very often, the further repetitions are refused.
 //   - kaas's own broker keys are returned if they are named, or all of them for the name "kaas.*".
-// A request for only the broker setting kaas.deleted.topics lists the soft-deleted topics, one for
-// kaas.partition.volumes the volume of each partition, and one for kaas.problems.all the problems of
-// this broker. Resource type 100 is a mirror.
+// A request without resources may carry one of kaas's own operations in a tagged field.
 
 import (
 	"context"
@@ -29,8 +27,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/brokerconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/groupconfig"
@@ -51,9 +47,6 @@ func (h *Handlers) describeConfigs(ctx context.Context, r *protocol.Request, req
 	if err := countAnswer(ctx, r, h.sizeOfConfigs(request)); err != nil {
 		return nil, err
 	}
-	if err := h.answerConfigsField(ctx, r, &request.UnknownTags, &response.UnknownTags); err != nil {
-		return nil, err
-	}
 	view := configView{h.Catalog.Snapshot(), h.values()}
 	seen, repeats := map[configResource]bool{}, 0
 	for _, wanted := range request.Resources {
@@ -65,17 +58,6 @@ func (h *Handlers) describeConfigs(ctx context.Context, r *protocol.Request, req
 		row := kmsg.NewDescribeConfigsResponseResource()
 		row.ResourceType, row.ResourceName, row.ErrorMessage = wanted.ResourceType, wanted.ResourceName, new(string)
 		entries, err := h.configEntries(r.Conn, view, resource, wanted.ConfigNames)
-		switch {
-		case asksForMirrors(request):
-			entries, err = h.mirrorsEntry(ctx, r.Conn, resource.name, wanted.ConfigNames)
-		case err != nil:
-		case asksOnlyFor(request, adminapi.DeletedTopicsKey):
-			entries, err = h.softDeletedEntry(r.Conn)
-		case asksOnlyFor(request, adminapi.PlacementsKey):
-			entries, err = h.placementsEntry(r.Conn)
-		case asksOnlyFor(request, problems.Key):
-			entries, err = h.problemsEntry(r.Conn)
-		}
 		if repeats > maxRepeats {
 			entries, err = nil, refuse(kerr.InvalidRequest, "the request repeats too many resources")
 		}
@@ -88,14 +70,6 @@ func (h *Handlers) describeConfigs(ctx context.Context, r *protocol.Request, req
 		response.Resources = append(response.Resources, row)
 	}
 	return response, ctx.Err()
-}
-
-// asksOnlyFor recognizes the request for a broker setting whose value is a list in JSON. It requires
-// v4, whose strings have no limit of 32 KiB, and a single resource, so that a request cannot multiply
-// the list.
-func asksOnlyFor(request *kmsg.DescribeConfigsRequest, key string) bool {
-	return request.Version >= 4 && len(request.Resources) == 1 && request.Resources[0].ResourceType == kmsg.ConfigResourceTypeBroker &&
-		slices.Equal(request.Resources[0].ConfigNames, []string{key})
 }
 
 // sizeOfConfigs estimates the response size: each resource once, and the allowed repeats.

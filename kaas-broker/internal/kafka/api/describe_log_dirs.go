@@ -21,13 +21,11 @@ package api
 
 import (
 	"context"
-	"encoding/json"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
-	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -99,17 +97,4 @@ func everyPartition(topic *catalog.Topic) []int32 {
 		all[i] = int32(i)
 	}
 	return all
-}
-
-// placementsEntry needs the ACL of DescribeLogDirs, which also names every topic.
-func (h *Handlers) placementsEntry(conn *protocol.Conn) ([]configdef.Entry, error) {
-	if !h.mayCluster(conn, auth.Describe) {
-		return nil, kerr.ClusterAuthorizationFailed
-	}
-	entry := configdef.Entry{Name: adminapi.PlacementsKey, Type: configdef.TypeString, ReadOnly: true, Source: configdef.SourceDefault}
-	if all, known := h.Topics.Placements(); known {
-		list, _ := json.Marshal(all) // strings always encode
-		entry.Value = new(string(list))
-	}
-	return []configdef.Entry{entry}, nil
 }

@@ -10,7 +10,6 @@ package api
 //   - A lagging broker has no last-caught-up time.
 //   - Voters have no directory IDs, and their endpoints are those of the client's listener (Kafka:
 //     the controller listener).
-//   - A tagged field of kaas's own carries `kaas snapshots list`.
 
 import (
 	"context"
@@ -34,7 +33,6 @@ func (h *Handlers) describeQuorum(ctx context.Context, r *protocol.Request, requ
 		return response, nil
 	}
 	response.ErrorMessage = new(string)
-	h.answerSnapshotQuery(ctx, &request.UnknownTags, &response.UnknownTags)
 	asksOnlyForIt := len(request.Topics) == 1 && request.Topics[0].Topic == metadataTopic &&
 		len(request.Topics[0].Partitions) == 1 && request.Topics[0].Partitions[0].Partition == 0
 	var quorum active.Quorum

@@ -6,8 +6,7 @@ package api
 // broker can lead at the moment. A request for all topics returns each topic with its leaderless
 // partitions.
 //
-// Deviations:
-//   - A tagged field of kaas's own carries the request and the report of `kaas repair-partition`.
+// Deviations: none.
 
 import (
 	"context"
@@ -37,9 +36,7 @@ func (h *Handlers) electLeaders(ctx context.Context, r *protocol.Request, reques
 		refused = refuse(kerr.InvalidRequest, "unknown election type %d", request.ElectionType)
 	}
 	response.ErrorCode = codeOf(refused)
-	if refused == nil && !h.answerDrain(request, response) {
-		h.answerRepair(ctx, request, response)
-	}
+
 	snapshot := h.Catalog.Snapshot()
 	if request.Topics == nil && refused == nil {
 		for _, topic := range snapshot.Topics() {
@@ -83,7 +80,7 @@ func (h *Handlers) electAll(ctx context.Context, snapshot *catalog.Snapshot, top
 
 // electLeader says why there is no election.
 func (h *Handlers) electLeader(snapshot *catalog.Snapshot, name string, partition int32, kind int8) error {
-	topic, err := findPartition(snapshot, name, partition)
+	topic, err := FindPartition(snapshot, name, partition)
 	switch {
 	case err != nil:
 		return err
@@ -96,8 +93,8 @@ func (h *Handlers) electLeader(snapshot *catalog.Snapshot, name string, partitio
 	}
 }
 
-// findPartition finds the topic of a partition that an administrator names.
-func findPartition(snapshot *catalog.Snapshot, name string, partition int32) (*catalog.Topic, error) {
+// FindPartition finds the topic of a partition that an administrator names.
+func FindPartition(snapshot *catalog.Snapshot, name string, partition int32) (*catalog.Topic, error) {
 	topic, known := snapshot.ByName(name)
 	if !known {
 		return nil, refuse(kerr.UnknownTopicOrPartition, "there is no topic %s", name)

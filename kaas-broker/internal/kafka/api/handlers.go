@@ -15,7 +15,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/limits"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/loglevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/traffic"
@@ -30,7 +29,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
-	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -45,8 +43,6 @@ type Partitions interface {
 	// Await is Partition, but waits while the partition is being taken over, until the first
 	// failure or the end of ctx.
 	Await(ctx context.Context, t *catalog.Topic, index int32) (*storage.Partition, error)
-	// Repair is ownership.Manager.Repair.
-	Repair(ctx context.Context, k assignment.Key, dryRun bool) (adminapi.RepairReport, error)
 }
 
 // Topics creates and changes the topics of one request together, with one outcome for each. The
@@ -125,14 +121,8 @@ type Deps struct {
 	Targets Targets
 	// ActiveController is required by the APIs that ask the active controller about brokers and leaders.
 	ActiveController ActiveController
-	// Standbys serves `kaas brokers`. Without it, those requests are ignored.
-	Standbys Standbys
 	// LogBounds gives the lag of share groups; nil: it is unknown.
 	LogBounds LogBounds
-	// Mirrors is required by requests about mirrors.
-	Mirrors Mirrors
-	// Snapshots serves `kaas snapshots`. Without it, those requests are ignored.
-	Snapshots Snapshots
 	// SharePartitions and ShareSessions are required by ShareFetch and ShareAcknowledge.
 	SharePartitions *sharepartition.Manager
 	ShareSessions   *sharesession.Cache
@@ -153,14 +143,6 @@ type Deps struct {
 	Limits *usage.Limits
 	// Memory limits fetch sessions and decompression; nil: as for a memory of unknown size.
 	Memory *limits.MemoryBudget
-	// Problems are described to `kaas status`; nil: there are none.
-	Problems *problems.Board
-	// Checkup serves `kaas doctor`. Without it, those requests are ignored.
-	Checkup func(context.Context, adminapi.CheckupQuery) adminapi.Checkup
-	// Server serves `kaas clients`, and returns nil while the broker starts. It may be nil.
-	Server func() *protocol.Server
-	// HasQuota reports whether a producer_byte_rate applies to a client. Checkup requires it.
-	HasQuota func(principal, clientID string) bool
 	// Levels are those of this process's loggers; nil: no logger follows them.
 	Levels *loglevel.Levels
 	// DecodeCounters counts where records are decoded; nil counts nothing.

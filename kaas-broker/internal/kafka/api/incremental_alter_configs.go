@@ -17,14 +17,12 @@ package api
 //     the whole request).
 //   - An unknown key is refused for brokers, too (Kafka stores it).
 //   - Any broker accepts changes for another broker.
-//   - Resource type 100 is a mirror.
 
 import (
 	"context"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
@@ -34,11 +32,7 @@ func (h *Handlers) incrementalAlterConfigs(ctx context.Context, r *protocol.Requ
 	for _, wanted := range request.Resources {
 		all = append(all, &alteration{resource: configResource{wanted.ResourceType, wanted.ResourceName}, changes: configChanges(wanted.Configs)})
 	}
-	if len(all) == 1 && all[0].resource.kind == adminapi.MirrorResourceType {
-		all[0].err = h.changeMirror(ctx, r.Conn, all[0], request.ValidateOnly)
-	} else {
-		h.alter(ctx, r.Conn, all, request.ValidateOnly)
-	}
+	h.alter(ctx, r.Conn, all, request.ValidateOnly)
 	response := responseTo[*kmsg.IncrementalAlterConfigsResponse](request)
 	for _, a := range all {
 		row := kmsg.NewIncrementalAlterConfigsResponseResource()

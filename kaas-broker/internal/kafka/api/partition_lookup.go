@@ -78,3 +78,8 @@ func leads(p *storage.Partition) bool {
 		return true
 	}
 }
+
+// AwaitServed waits until all partitions of a new topic are served, or the time has come.
+func (h *Handlers) AwaitServed(ctx context.Context, topic *catalog.Topic, until time.Time) {
+	h.awaitServed(ctx, topic, 0, until)
+}

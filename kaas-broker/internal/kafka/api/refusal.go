@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -41,3 +42,12 @@ func (h *Handlers) refusalOf(ctx context.Context, subject string, err error) (co
 		return known.Code, messageOf(err)
 	}
 }
+
+// Refusal is refusalOf for package admin. err is not nil.
+func (h *Handlers) Refusal(ctx context.Context, subject string, err error) (code int16, message string) {
+	code, text := h.refusalOf(ctx, subject, err)
+	return code, *cmp.Or(text, new(""))
+}
+
+// ErrorCode is the Kafka error code of an error, and 0 for nil.
+func ErrorCode(err error) int16 { return codeOf(err) }

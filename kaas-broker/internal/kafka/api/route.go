@@ -26,8 +26,9 @@ type Route struct {
 	// Internal handles, on the active controller, the requests that a broker sends on its own behalf.
 	// nil: brokers send none.
 	Internal protocol.StartFunc
-	// Repeatable allows forwarding a request again when the outcome of an attempt is unknown.
-	Repeatable bool
+	// Repeatable selects the requests that may be forwarded again when the outcome of an attempt is
+	// unknown. nil: none.
+	Repeatable func(kmsg.Request) bool
 	// Uncertain builds the response for a forwarded request whose outcome stays unknown. Routes with
 	// OnController need it.
 	Uncertain func(kmsg.Request) kmsg.Response

@@ -78,8 +78,6 @@ func (h *Handlers) planInternalTopics(ctx context.Context, topics []streams.Inte
 				return kmsg.CreateTopicsRequestTopicConfig{Name: c.Key, Value: &c.Value}
 			}),
 		}}
-		// To planTopic, adminapi.RestoreTopicKey is an unknown setting. The controller would obey
-		// it.
 		c.new, c.err = h.planTopic(snapshot, c.wanted)
 		if c.err == nil && c.new.Partitions > maxNewPartitions {
 			c.err = errTooManyPartitions

@@ -61,12 +61,12 @@ func (h *Handlers) controllerRoutes() Table {
 		{
 			Key: kmsg.CreateTopics, Grace: changeGrace, Start: inTurn(h.createTopics),
 			OnController: always, Uncertain: uncertain(failCreateTopics), Internal: inTurn(h.createAutomatically),
-			Repeatable: true, // a topic remembers the request that created it
+			Repeatable: always, // a topic remembers the request that created it
 		},
 		{
 			Key: kmsg.DeleteTopics, Grace: changeGrace, Start: inTurn(h.deleteTopics),
 			OnController: always, Uncertain: uncertain(failDeleteTopics),
-			Repeatable: true, // a topic remembers the request that deleted it
+			Repeatable: always, // a topic remembers the request that deleted it
 		},
 		{
 			Key: kmsg.CreateACLs, Grace: changeGrace, Start: inTurn(h.createACLs),
@@ -77,8 +77,8 @@ func (h *Handlers) controllerRoutes() Table {
 			OnController: always, Uncertain: uncertain(failDeleteACLs),
 		},
 		{
-			Key: kmsg.DescribeConfigs, Start: inTurn(h.describeConfigs),
-			OnController: asksForMirrors, Repeatable: true, Uncertain: uncertain(failDescribeConfigs),
+			// Package admin serves the operations of kaas behind this route, and forwards some of them.
+			Key: kmsg.DescribeConfigs, Grace: changeGrace, Start: inTurn(h.describeConfigs),
 		},
 		{
 			Key: kmsg.AlterConfigs, Grace: changeGrace, Start: inTurn(h.alterConfigs),
@@ -87,7 +87,7 @@ func (h *Handlers) controllerRoutes() Table {
 		{
 			// The leader validates the request, and sends the targets to the controller.
 			Key: kmsg.AlterReplicaLogDirs, Grace: changeGrace, Start: inTurn(h.alterReplicaLogDirs),
-			Internal: inTurn(h.setTargets), Repeatable: true,
+			Internal: inTurn(h.setTargets), Repeatable: always,
 		},
 		{
 			Key: kmsg.CreatePartitions, Grace: changeGrace, Start: inTurn(h.createPartitions),

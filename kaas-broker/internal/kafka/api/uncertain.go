@@ -5,12 +5,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 )
 
-// uncertainMessage is shown by the admin tools.
-const uncertainMessage = "the controller has ended during this change: look whether it has happened, and repeat it if not"
+// UncertainMessage is shown by the admin tools.
+const UncertainMessage = "the controller has ended during this change: look whether it has happened, and repeat it if not"
 
 // uncertain makes a Route.Uncertain from a function that puts the error into a response.
 //
@@ -20,15 +18,12 @@ const uncertainMessage = "the controller has ended during this change: look whet
 func uncertain[Q kmsg.Request, R kmsg.Response](fill func(request Q, response R, code int16, message *string)) func(kmsg.Request) kmsg.Response {
 	return func(request kmsg.Request) kmsg.Response {
 		response := responseTo[R](request)
-		fill(request.(Q), response, kerr.RequestTimedOut.Code, new(uncertainMessage))
+		fill(request.(Q), response, kerr.RequestTimedOut.Code, new(UncertainMessage))
 		return response
 	}
 }
 
 func failCreateTopics(request *kmsg.CreateTopicsRequest, response *kmsg.CreateTopicsResponse, code int16, message *string) {
-	if adminapi.Has(&request.UnknownTags) { // a response without the field would mean that clones are unknown
-		adminapi.Put(&response.UnknownTags, adminapi.CloneState{Outcome: adminapi.Outcome{ErrorCode: code, ErrorMessage: uncertainMessage}})
-	}
 	for _, t := range request.Topics {
 		result := kmsg.NewCreateTopicsResponseTopic()
 		result.Topic, result.ErrorCode, result.ErrorMessage = t.Topic, code, message
@@ -53,12 +48,6 @@ func failCreatePartitions(request *kmsg.CreatePartitionsRequest, response *kmsg.
 		result := kmsg.NewCreatePartitionsResponseTopic()
 		result.Topic, result.ErrorCode, result.ErrorMessage = t.Topic, code, message
 		response.Topics = append(response.Topics, result)
-	}
-}
-
-func failDescribeConfigs(request *kmsg.DescribeConfigsRequest, response *kmsg.DescribeConfigsResponse, code int16, _ *string) {
-	for _, r := range request.Resources {
-		response.Resources = append(response.Resources, kmsg.DescribeConfigsResponseResource{ResourceType: r.ResourceType, ResourceName: r.ResourceName, ErrorCode: code})
 	}
 }
 

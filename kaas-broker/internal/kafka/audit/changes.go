@@ -64,6 +64,11 @@ func (l *Log) Changed(conn *protocol.Conn, request kmsg.Request, response kmsg.R
 	}
 }
 
+// Executed records one of kaas's own operations, with its Kafka error code.
+func (l *Log) Executed(conn *protocol.Conn, operation, resource, details string, code int16) {
+	changes{l, conn, operation}.add(resource, details, code)
+}
+
 // AutoCreated records a topic that a client's Metadata or StreamsGroupHeartbeat request has
 // created.
 func (l *Log) AutoCreated(conn *protocol.Conn, topic string) {

@@ -94,9 +94,6 @@ func TestSettingsShowNoSecret(t *testing.T) {
 		{kmsg.ConfigResourceTypeBroker, "listener.name.tls.ssl.key.password", 0, false},
 		{kmsg.ConfigResourceTypeBroker, "listener.name.tls.plain.sasl.jaas.config", 0, false},
 		{kmsg.ConfigResourceTypeBroker, "plugin.token", 0, false},
-		{100, "topics", 0, true},
-		{100, "source", 0, false},
-		{100, "source.1", 0, false},
 	} {
 		lines := logged(t, func(l *audit.Log) {
 			l.Changed(client(1, ""), &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{

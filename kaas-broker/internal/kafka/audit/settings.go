@@ -7,22 +7,20 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 )
 
 // Mirror names a mirror as a resource.
 func Mirror(name string) string { return "MIRROR:" + name }
 
 func configResource(kind kmsg.ConfigResourceType, name string) string {
-	switch kind {
-	case adminapi.MirrorResourceType:
-		return Mirror(name)
-	case kmsg.ConfigResourceTypeGroupConfig:
+	if kind == kmsg.ConfigResourceTypeGroupConfig {
 		return group(name)
-	default:
-		return kind.String() + ":" + name
 	}
+	return kind.String() + ":" + name
 }
+
+// Value shortens the value of a setting for the details of a record.
+func Value(text string) string { return truncate(text, maxNameBytes) }
 
 // setting shows a value only if the broker has accepted it under a key that is not secret. A
 // refused value may be a password under a misspelled key.
@@ -30,19 +28,15 @@ func setting(kind kmsg.ConfigResourceType, name string, value *string, code int1
 	if value == nil || code != 0 || isSecret(kind, name) {
 		return name
 	}
-	return name + "=" + truncate(*value, maxNameBytes)
+	return name + "=" + Value(*value)
 }
 
 func isSecret(kind kmsg.ConfigResourceType, name string) bool {
-	switch kind {
-	case kmsg.ConfigResourceTypeBroker:
-		key, known := config.FindRunning(name)
-		return !known || key.Sensitive()
-	case adminapi.MirrorResourceType:
-		return strings.HasPrefix(name, adminapi.KeySource)
-	default:
+	if kind != kmsg.ConfigResourceTypeBroker {
 		return false
 	}
+	key, known := config.FindRunning(name)
+	return !known || key.Sensitive()
 }
 
 func (c changes) replaceConfigs(request *kmsg.AlterConfigsRequest, response *kmsg.AlterConfigsResponse) {

@@ -8,12 +8,9 @@ import (
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 )
 
 func (c changes) createTopics(request *kmsg.CreateTopicsRequest, response *kmsg.CreateTopicsResponse) {
-	c.cloneTopic(request, response)
 	if request.ValidateOnly {
 		return
 	}
@@ -94,7 +91,6 @@ func (c changes) deleteRecords(request *kmsg.DeleteRecordsRequest, response *kms
 }
 
 func (c changes) reassignPartitions(request *kmsg.AlterPartitionAssignmentsRequest, response *kmsg.AlterPartitionAssignmentsResponse) {
-	c.changeSnapshot(request, response)
 	c.operation = "AlterPartitionReassignments"
 	codes := map[topicPartition]int16{}
 	for _, t := range response.Topics {
@@ -126,27 +122,13 @@ func (c changes) movePartitions(request *kmsg.AlterReplicaLogDirsRequest, respon
 	}
 }
 
-// electLeaders also covers `kaas repair-partition`, which travels in this request.
-func (c changes) electLeaders(request *kmsg.ElectLeadersRequest, response *kmsg.ElectLeadersResponse) {
+func (c changes) electLeaders(_ *kmsg.ElectLeadersRequest, response *kmsg.ElectLeadersResponse) {
 	for _, t := range response.Topics {
 		for _, p := range t.Partitions {
 			if p.ErrorCode != kerr.ElectionNotNeeded.Code {
 				c.add(Topic(t.Topic), fmt.Sprint("partition=", p.Partition), p.ErrorCode)
 			}
 		}
-	}
-	if result, _, _ := adminapi.Get[adminapi.DrainResponse](&response.UnknownTags); result.Drain != nil {
-		drain, _, _ := adminapi.Get[adminapi.DrainRequest](&request.UnknownTags)
-		if c.operation = "UndrainBroker"; *result.Drain {
-			c.operation = "DrainBroker"
-		}
-		c.add(fmt.Sprint("BROKER:", drain.Broker), "", result.ErrorCode)
-		return
-	}
-	repair, _, _ := adminapi.Get[adminapi.RepairRequest](&request.UnknownTags)
-	if result, found, _ := adminapi.Get[adminapi.RepairResponse](&response.UnknownTags); found && !repair.DryRun {
-		c.operation = "RepairPartition"
-		c.add(Topic(repair.Topic), fmt.Sprint("partition=", repair.Partition), result.ErrorCode)
 	}
 }
 

@@ -74,7 +74,7 @@ func (c *call) applyQuotas(reply *protocol.Reply) {
 		consider(quota.Produce, meters.Use(quota.Produce, c.client, 0))
 	case keyFetch, keyShareFetch:
 		consider(quota.Fetch, max(meters.Use(quota.Fetch, c.client, recordBytes(reply)), Reported(reply.Message)))
-	case keyMetadata, keyCreateTopics, keyDeleteTopics, keyCreatePartitions:
+	case keyMetadata, keyCreateTopics, keyDeleteTopics, keyCreatePartitions, keyDescribeConfigs:
 		consider(quota.Mutations, c.mutations.wait())
 	}
 	if wait <= 0 {

@@ -23,6 +23,8 @@ func strictSince(key int16) int16 {
 		return 6
 	case keyDeleteTopics:
 		return 5
+	case keyDescribeConfigs:
+		return 4
 	case keyCreatePartitions:
 		return 3
 	case keyStreamsHeartbeat:

@@ -20,6 +20,7 @@ const (
 	keyMetadata         int16 = 3
 	keyCreateTopics     int16 = 19
 	keyDeleteTopics     int16 = 20
+	keyDescribeConfigs  int16 = 32 // carries clones and restores
 	keyCreatePartitions int16 = 37
 	keyShareFetch       int16 = 78
 	keyStreamsHeartbeat int16 = 88

@@ -10,6 +10,10 @@
       attributes: [kind, severity]
       advice: >-
         Above 0: `kaas status` describes each [problem](../runbook.md#problems).
+    - name: kaas.admin.operations
+      attributes: [operation, outcome]
+      advice: >-
+        `failed` for a change: the audit log has the client and the error.
     - name: kaas.partitions.damaged
       attributes: [state]
       advice: >-

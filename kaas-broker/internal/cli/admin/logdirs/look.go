@@ -159,7 +159,7 @@ func ask(ctx context.Context, cluster *kgo.Client, node int32) tale {
 		return t
 	}
 	t.dirs = response.Dirs
-	names, _, err := describedSetting(ctx, broker, node, keyVolumes) // nil if there is only the data directory
+	names, err := describedSetting(ctx, broker, node, keyVolumes) // nil if there is only the data directory
 	t.volumes, t.err = configured(config.VolumesTold(*cmp.Or(names, new(""))), response.Dirs), err
 	return t
 }
@@ -167,27 +167,27 @@ func ask(ctx context.Context, cluster *kgo.Client, node int32) tale {
 // keyVolumes is the setting that names a broker's volumes.
 const keyVolumes = "kaas.log.dirs"
 
-// describedSetting returns one setting of a broker. known is false if the broker does not have it.
-func describedSetting(ctx context.Context, broker kmsg.Requestor, node int32, key string) (value *string, known bool, _ error) {
+// describedSetting returns one setting of a broker, or nil if the broker does not have it.
+func describedSetting(ctx context.Context, broker kmsg.Requestor, node int32, key string) (*string, error) {
 	request := kmsg.NewPtrDescribeConfigsRequest()
 	resource := kmsg.NewDescribeConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName, resource.ConfigNames = kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(node)), []string{key}
 	request.Resources = append(request.Resources, resource)
 	answer, err := broker.Request(ctx, request)
 	if err != nil {
-		return nil, false, err
+		return nil, err
 	}
 	for _, row := range answer.(*kmsg.DescribeConfigsResponse).Resources {
 		if err := refusal(row.ErrorCode, row.ErrorMessage); err != nil {
-			return nil, false, err
+			return nil, err
 		}
 		for _, c := range row.Configs {
 			if c.Name == key {
-				return c.Value, true, nil
+				return c.Value, nil
 			}
 		}
 	}
-	return nil, false, nil
+	return nil, nil
 }
 
 // configured finds the name of each directory. The first one is the data directory; one without a

@@ -2,7 +2,7 @@ package logdirs
 
 import (
 	"context"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -23,8 +23,8 @@ type unlisted struct {
 	deleted bool
 }
 
-// findUnlisted compares the view with the active controller's list. Apache Kafka and earlier
-// releases have none, so there every partition that Metadata names and no broker lists counts.
+// findUnlisted compares the view with the active controller's list. Apache Kafka has none, so
+// there every partition that Metadata names and no broker lists counts.
 func (v *View) findUnlisted(ctx context.Context, cluster *kgo.Client, metadata *kmsg.MetadataResponse) {
 	placements, err := askPlacements(ctx, cluster, metadata.ControllerID)
 	if err != nil {
@@ -57,20 +57,16 @@ func (v *View) compare(placements []adminapi.Placement) {
 }
 
 // askPlacements returns nil for a broker that does not have the list.
-func askPlacements(ctx context.Context, cluster *kgo.Client, controller int32) (all []adminapi.Placement, _ error) {
+func askPlacements(ctx context.Context, cluster *kgo.Client, controller int32) ([]adminapi.Placement, error) {
 	if controller < 0 {
 		return nil, kerr.NotController
 	}
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
-	list, known, err := describedSetting(ctx, route.To(ctx, cluster, controller), controller, adminapi.PlacementsKey)
-	switch {
-	case err != nil || !known:
-		return nil, err
-	case list == nil:
-		return nil, kerr.NotController
+	all, err := route.Call(ctx, route.To(ctx, cluster, controller), adminapi.OpListPlacements, adminapi.None{})
+	if errors.Is(err, adminapi.ErrNotKaas) {
+		return nil, nil
 	}
-	err = json.Unmarshal([]byte(*list), &all)
 	return all, err
 }
 

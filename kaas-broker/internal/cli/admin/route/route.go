@@ -202,7 +202,7 @@ type way struct {
 func (w way) Request(ctx context.Context, request kmsg.Request) (kmsg.Response, error) {
 	adminapi.SetAddressee(request, adminapi.Addressee{Broker: w.to})
 	send := w.through.RetriableRequest
-	if w.lost || request.Key() == kmsg.ElectLeaders.Int16() { // a repeated repair would lose the first one's report
+	if e, _ := adminapi.EnvelopeOf(request); w.lost || e.Operation == string(adminapi.OpRepairPartition) { // a repeated repair would lose the first one's report
 		send = w.through.Request
 	}
 	response, err := send(ctx, request)

@@ -1,7 +1,8 @@
-package api
+package admin
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"net/netip"
 	"slices"
@@ -9,9 +10,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
@@ -23,57 +22,39 @@ const (
 	maxClientText    = 250
 )
 
-// listedClientBytes is the approximate response size of a connection, without the client's texts.
-const listedClientBytes = 300
-
-// answerConfigsField serves the tagged field of a DescribeConfigs request, if it has one.
-func (h *Handlers) answerConfigsField(ctx context.Context, r *protocol.Request, request, response *kmsg.Tags) error {
-	wanted, _, err := adminapi.Get[adminapi.ClientsRequest](request)
-	if wanted.Clients == nil || h.Server == nil {
-		return h.answerCheckup(ctx, r, request, response)
-	}
-	query, operation := *wanted.Clients, auth.DescribeConfigs
-	if query.Close {
-		operation = auth.Alter
-	}
-	var answer adminapi.ClientsResponse
-	switch {
-	case !h.mayCluster(r.Conn, operation):
-		err = kerr.ClusterAuthorizationFailed
-	case err != nil:
-		err = refuse(kerr.InvalidRequest, "malformed request about clients: %v", err)
-	default:
-		answer, err = h.queryClients(r.Conn, query)
-	}
-	answer.Outcome, answer.Broker = outcomeOf(err), h.Broker.NodeID
-	size := 0
-	for _, c := range answer.Connections {
-		size += listedClientBytes + len(c.Principal) + len(c.ClientID) + len(c.Library) + len(c.LibraryVersion)
-	}
-	if err := countAnswer(ctx, r, size); err != nil {
-		return err
-	}
-	adminapi.Put(response, answer)
-	return nil
+func (c *call) listClients(_ context.Context, query adminapi.ClientsQuery) (adminapi.ClientsResponse, error) {
+	return c.queryClients(query, false)
 }
 
-func (h *Handlers) queryClients(conn *protocol.Conn, query adminapi.ClientsQuery) (answer adminapi.ClientsResponse, _ error) {
+func (c *call) closeClients(_ context.Context, query adminapi.ClientsQuery) (adminapi.ClientsResponse, error) {
+	if query.User+query.ClientID+query.Address == "" {
+		return adminapi.ClientsResponse{}, adminapi.Refuse(kerr.InvalidRequest, "name the user, client id or address whose connections to close")
+	}
+	return c.queryClients(query, !query.DryRun)
+}
+
+func closeRecord(query adminapi.ClientsQuery, answer adminapi.ClientsResponse, err error) record {
+	if query.DryRun || err != nil {
+		return record{}
+	}
+	return record{"CloseConnections", fmt.Sprint("BROKER:", answer.Broker), fmt.Sprintf("connections=%d; %v", answer.Count, query.ClientFilter)}
+}
+
+func (c *call) queryClients(query adminapi.ClientsQuery, closes bool) (answer adminapi.ClientsResponse, _ error) {
 	matches, err := clientMatcher(query.ClientFilter)
-	server := h.Server()
+	server := c.Connections()
+	answer.Broker = c.Kafka.Broker.NodeID
 	switch {
 	case err != nil:
-		return answer, refuse(kerr.InvalidRequest, "the address: %v", err)
-	case query.Close && query.User+query.ClientID+query.Address == "":
-		return answer, refuse(kerr.InvalidRequest, "name the user, client id or address whose connections to close")
+		return answer, adminapi.Refuse(kerr.InvalidRequest, "the address: %v", err)
 	case server == nil:
-		return answer, refuse(kerr.BrokerNotAvailable, "the broker is starting")
+		return answer, adminapi.Refuse(kerr.BrokerNotAvailable, "the broker is starting")
 	}
 	if !query.CountOnly && query.ClientFilter == (adminapi.ClientFilter{}) {
 		answer.Connections = make([]adminapi.ClientConnection, 0, server.Connections())
 	}
-	closes := query.Close && !query.DryRun
 	for client := range server.Clients() {
-		if client.ID == conn.ID() || client.ID == query.Except || !matches(client) {
+		if client.ID == c.conn.ID() || client.ID == query.Except || !matches(client) {
 			continue
 		}
 		answer.Count++
@@ -81,17 +62,15 @@ func (h *Handlers) queryClients(conn *protocol.Conn, query adminapi.ClientsQuery
 			client.Disconnect()
 		}
 		if !query.CountOnly {
-			answer.Connections = append(answer.Connections, h.describeClient(client))
+			answer.Connections = append(answer.Connections, describeClient(answer.Broker, client))
 		}
 	}
-	if closes {
-		h.Audit.ClosedConnections(conn, h.Broker.NodeID, query.ClientFilter, answer.Count)
-	}
+
 	if all := answer.Connections; len(all) > maxListedClients {
 		slices.SortFunc(all, func(a, b adminapi.ClientConnection) int { return adminapi.BusiestFirst(a.ClientRates, b.ClientRates) })
 		answer.Connections = all[:maxListedClients]
 	}
-	answer.ConnectionID = conn.ID()
+	answer.ConnectionID = c.conn.ID()
 	return answer, nil
 }
 
@@ -117,9 +96,9 @@ func clientMatcher(f adminapi.ClientFilter) (func(protocol.Client) bool, error) 
 	}, nil
 }
 
-func (h *Handlers) describeClient(c protocol.Client) adminapi.ClientConnection {
+func describeClient(broker int32, c protocol.Client) adminapi.ClientConnection {
 	return adminapi.ClientConnection{
-		Broker: h.Broker.NodeID, Principal: clientText(c.Principal), Address: c.Remote.String(), Listener: c.Listener,
+		Broker: broker, Principal: clientText(c.Principal), Address: c.Remote.String(), Listener: c.Listener,
 		ClientID: clientText(c.ClientID), Library: clientText(c.SoftwareName), LibraryVersion: clientText(c.SoftwareVersion),
 		AgeSeconds: int64(time.Since(c.Opened).Seconds()),
 		ClientRates: adminapi.ClientRates{
