@@ -42,7 +42,8 @@ spec:
     metadata:
       {{- include "kaas.jobPodMetadata" (list . "backup" dict) | nindent 6 }}
     spec:
-      backoffLimit: 2
+      # The retries take about ten minutes. In a rolling upgrade, the new command fails until it reaches new brokers.
+      backoffLimit: 6
       # A pod that never starts would block all later backups.
       activeDeadlineSeconds: {{ int $backup.timeoutSeconds }}
       template:
