@@ -73,5 +73,5 @@ func TestLastReleaseServesTheOldCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	cluster := harness.StartCluster(t, 1, harness.Options{Dir: dir, Binary: harness.LastRelease(t).Binary(t)})
-	harness.Command{Program: harness.Binary(t), Arguments: []string{"groups", "describe", "console-consumer-9", "-b", cluster.Bootstrap()}}.Run(t)
+	harness.Command{Program: harness.Binary(t), Arguments: []string{"groups", "describe", "console-consumer-0", "streams-application-9", "-b", cluster.Bootstrap()}}.Run(t)
 }
