@@ -91,20 +91,6 @@ func (r *request) joinClassic(member *client, id string, partitions []int32) (*k
 	)
 }
 
-// offered is what a client checks before it uses a protocol.
-func (r *request) offered(key kmsg.Key) error {
-	response, err := ask[*kmsg.ApiVersionsResponse](r.client, r.anyBroker, &kmsg.ApiVersionsRequest{})
-	if err != nil {
-		return err
-	}
-	for _, api := range response.ApiKeys {
-		if api.ApiKey == key.Int16() {
-			return nil
-		}
-	}
-	return kerr.UnsupportedVersion
-}
-
 // leave asks for the member's id, because the member may be one that a restore has brought back.
 func (r *request) leave() (string, error) {
 	group := r.Args[0]
