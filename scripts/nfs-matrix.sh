@@ -14,7 +14,8 @@ core="$sample|^TestAssumption"
 faults='^Test(Cluster|Broker)OnNFS'
 load='^Test(RetentionAndCompaction|CompactionWithLimitedBandwidth)OnNFS'
 
-# A cell's name, and its variables without KAAS_NFS_. The slowest ones start first.
+# A cell's name, and its variables without KAAS_NFS_. The slowest ones start first. A cell whose
+# name begins with alone- runs after the others, because its emulated brokers need both cores.
 cells=(
   "long-faults     TESTS=$faults CLIENTS=3"
   "long-others     TESTS=. SKIP=$core|$faults|$load CLIENTS=3 REQUIRE_DELEGATIONS=1"
@@ -33,7 +34,7 @@ cells=(
   "old-server      SERVER_KERNEL=6.12"
   "old-client      KERNEL=6.12 SERVER_KERNEL=newest"
   "old-ganesha     SERVER=ganesha BACKPORTS=0 TESTS=OldGanesha"
-  "load            TESTS=$load CLIENTS=3"
+  "alone-load      TESTS=$load CLIENTS=3"
 )
 # The stage nfs of each change runs this part of newest-nfs4.1. Only its name selects it.
 change="change TESTS=$sample"
@@ -70,7 +71,7 @@ for pattern in "$@"; do
 done
 
 rigs/nfs-rig/supported.sh
-if [[ ${selected[*]} =~ long-others|load ]]; then
+if [[ ${selected[*]} =~ long-others|alone-load ]]; then
   scripts/dependencies.sh restic=restic
   make --silent .cache/clients/java/.complete .cache/kafka-tools/4.3.1/.complete
 fi
@@ -85,8 +86,16 @@ if [[ -z ${KAAS_BIN:-} ]]; then
   GOWORK=auto CGO_ENABLED=0 go build -ldflags=-w -o "$KAAS_BIN" ./kaas-broker/cmd/kaas
 fi
 echo "commit $(git describe --always --dirty --exclude '*'), logs in $KAAS_NFS_LOGS"
-printf '%s\n' "${selected[@]}" |
-  xargs -L 1 -P "${KAAS_NFS_JOBS:-2}" --process-slot-var SLOT scripts/nfs-matrix.sh --cell | tee "$work/lines" && exit
+
+# run_cells JOBS SCRIPT runs the selected cells that a script of sed lets through.
+run_cells() {
+  printf '%s\n' "${selected[@]}" | sed "$2" |
+    xargs -r -L 1 -P "$1" --process-slot-var SLOT scripts/nfs-matrix.sh --cell | tee -a "$work/lines"
+}
+status=0
+run_cells "${KAAS_NFS_JOBS:-2}" '/^alone-/d' || status=1
+run_cells 1 '/^alone-/!d' || status=1
+((status != 0)) || exit 0
 
 # The logs of a workflow's machine go with it.
 while read -r _ name _; do
