@@ -83,6 +83,15 @@ func (c *Container) LimitCPU(t testing.TB, millicores int) {
 	}
 }
 
+// RequestCPU sets the container's share of a busy machine.
+func (c *Container) RequestCPU(t testing.TB, millicores int) {
+	t.Helper()
+	const sharesPerCore = 1024
+	if err := writeNumber(c.cpu, "cpu.shares", int64(millicores*sharesPerCore/1000)); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // PeakMemory is the most that the container has used, in bytes and with its page cache.
 func (c *Container) PeakMemory() int64 {
 	text, _ := os.ReadFile(filepath.Join(c.memory, "memory.max_usage_in_bytes"))

@@ -178,10 +178,18 @@ func (p *pods) disruptions(t *testing.T) (count int64) {
 	return count
 }
 
-func spinUntilCleanup(t *testing.T, loops int) {
+// addBusyNeighbors leaves the brokers about their CPU request. The clients are not starved, because
+// they have a higher share.
+func addBusyNeighbors(t *testing.T, p *pods) {
 	t.Helper()
-	for range loops {
-		harness.Launch(t, harness.Command{Program: "sh", Arguments: []string{"-c", "while :; do :; done"}}, nil)
+	for _, container := range p.containers {
+		container.RequestCPU(t, 250)
+	}
+	neighbors := harness.NewContainer(t, 64*mib, 0)
+	neighbors.RequestCPU(t, 500*runtime.NumCPU())
+	shell := neighbors.Options(t, harness.Options{Binary: "/bin/sh"})
+	for range runtime.NumCPU() {
+		harness.Launch(t, harness.Command{Program: shell.Binary, Env: shell.Env, Arguments: []string{"-c", "while :; do :; done"}}, nil)
 	}
 }
 
@@ -189,9 +197,8 @@ func TestBrokersShortOfCPUAreOnlySlow(t *testing.T) {
 	testtier.Nightly(t)
 	for name, limit := range map[string]func(*testing.T, *pods){
 		"200m":           func(t *testing.T, p *pods) { p.limitCPU(t, 200, 200, 200) },
-		"100m":           func(t *testing.T, p *pods) { p.limitCPU(t, 100, 100, 100) },
 		"one broker":     func(t *testing.T, p *pods) { p.limitCPU(t, 200) },
-		"busy neighbors": func(t *testing.T, _ *pods) { spinUntilCleanup(t, 4*runtime.NumCPU()) },
+		"busy neighbors": addBusyNeighbors,
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := startPods(t, 3, 1024*mib, nil)

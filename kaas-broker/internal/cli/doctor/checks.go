@@ -170,8 +170,8 @@ func machineChecks() []check {
 		remedy: "Give it more memory. In the chart, raise broker.resources.limits.memory.",
 		run:    eachBroker(memory).unless(unknownMemory),
 	}, {
-		name: "cpu-limit", goal: "A CPU limit is at least 100 millicores.", page: "operate/sizing.md#brokers",
-		risk:   "Below that, a broker's own work leaves little for clients.",
+		name: "cpu-limit", goal: "A CPU limit is at least 200 millicores.", page: "operate/sizing.md#brokers",
+		risk:   "Below that, a burst of thousands of clients can make a broker miss heartbeats.",
 		remedy: "Raise the limit. In the chart, raise broker.resources.limits.cpu.",
 		run:    when(hasTinyCPULimit, "its CPU limit is lower"),
 	}, {
@@ -188,6 +188,6 @@ func machineChecks() []check {
 }
 
 func hasTinyCPULimit(b *adminapi.Checkup) bool {
-	const leastCores = 0.1
+	const leastCores = 0.2
 	return b.Machine.CPULimit > 0 && b.Machine.CPULimit < leastCores
 }
