@@ -178,15 +178,14 @@ func (m *Manager) moveWaiting(l *line) {
 		if _, offline := m.options.Volumes.Volume(a.to); err != nil && offline != nil {
 			err = offline // the real cause: followVolumes cancels moves to an offline volume
 		}
-		// The flag is read before tried, after which another worker may begin the next attempt and
-		// set it.
-		mayHaveCopied := a.leadership.moved
+		// If the leadership has ended, the copy may be the partition's location despite the error. It is
+		// then left to sweep. This is decided before tried, after which another worker may begin the next
+		// attempt, which sets the flag or ends the leadership.
+		abandoned := err != nil && a.leadership.moved && a.partition.Err() == nil
 		m.tried(ctx, a, err)
 		a.cancel()
 		close(a.done)
-		// If the leadership has ended, the copy may be the partition's location despite the error. It is
-		// then left to sweep.
-		if err != nil && mayHaveCopied && a.partition.Err() == nil {
+		if abandoned {
 			m.discardCopy(a)
 		}
 	}
