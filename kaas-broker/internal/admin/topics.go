@@ -55,6 +55,9 @@ func (c *call) restoreTopic(ctx context.Context, r adminapi.RestoreRequest) (res
 	}
 	ctx, cancel := context.WithDeadline(ctx, c.deadline)
 	defer cancel()
+	if r.Request != "" {
+		ctx = metastore.WithRequest(ctx, r.Request)
+	}
 	topic, made := c.Topics.Made(ctx, r.Topic)
 	if !made {
 		if topic, err = c.restore(ctx, r); err != nil {

@@ -11,6 +11,8 @@ type RestoreRequest struct {
 	Topic  string    `json:"topic"`
 	ID     uuid.UUID `json:"id"`
 	DryRun bool      `json:"dryRun,omitzero"`
+	// Request is random, and the same when the client repeats the request, which then succeeds again.
+	Request string `json:"request,omitempty"`
 }
 
 // RestoredTopic answers a RestoreRequest.

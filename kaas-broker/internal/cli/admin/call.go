@@ -27,8 +27,7 @@ func Call[Request, Response any](
 	return answer, err
 }
 
-// relay reaches the active controller through one broker, for as long as that answers. Metadata may
-// still name a controller that has died.
+// relay reaches the active controller through one broker, for as long as that answers.
 type relay struct {
 	client *Client
 	broker *kgo.Broker // nil: not chosen
@@ -42,7 +41,7 @@ func (r *relay) ask(ctx context.Context, request func(context.Context, kmsg.Requ
 	defer cancel()
 	return retry(ctx, func() (err error) {
 		if r.broker == nil {
-			r.broker, err = route.Any(ctx, r.client.raw)
+			r.broker, err = route.Controller(ctx, r.client.raw)
 		}
 		if err == nil {
 			err = request(ctx, r.broker)

@@ -11,7 +11,6 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 )
 
 // ErrNoSoftDeletion means that the cluster is Apache Kafka.
@@ -59,15 +58,7 @@ func (c *Client) RestoreTopic(ctx context.Context, name string, id uuid.UUID, dr
 		}
 	}
 	warnings := c.NamesakeWarnings(ctx, name)
-	broker, err := route.Any(ctx, c.raw)
-	if err != nil {
-		return nil, fmt.Errorf("restore the topic: %w", err)
-	}
-	var restored adminapi.RestoredTopic
-	err = retry(ctx, func() (err error) {
-		restored, err = route.Call(ctx, broker, adminapi.OpRestoreTopic, adminapi.RestoreRequest{Topic: name, ID: id, DryRun: dryRun})
-		return err
-	})
+	restored, err := Call(ctx, c, adminapi.OpRestoreTopic, adminapi.RestoreRequest{Topic: name, ID: id, DryRun: dryRun, Request: uuid.NewString()})
 	o := Outcome{Name: name, Action: Restored, Warnings: slices.Concat(NewTopicWarnings(name, nil), warnings, []string{pausedWarning(name, "restored")})}
 	if restored.Partitions > 0 {
 		o.Changes = []Change{{Key: keyPartitions, To: text(restored.Partitions)}}

@@ -31,10 +31,14 @@ func Ping(ctx context.Context, broker *kgo.Broker) error {
 	return err
 }
 
-func listedBy(ctx context.Context, broker *kgo.Broker) (ids []int32, _ error) {
+func describeCluster(ctx context.Context, broker *kgo.Broker) (*kmsg.MetadataResponse, error) {
 	request := kmsg.NewPtrMetadataRequest()
 	request.Topics = []kmsg.MetadataRequestTopic{} // nil would mean all
-	cluster, err := request.RequestWith(ctx, broker)
+	return request.RequestWith(ctx, broker)
+}
+
+func listedBy(ctx context.Context, broker *kgo.Broker) (ids []int32, _ error) {
+	cluster, err := describeCluster(ctx, broker)
 	if err != nil {
 		return nil, err
 	}
@@ -59,6 +63,29 @@ func Any(ctx context.Context, client *kgo.Client) (*kgo.Broker, error) {
 	return first(ctx, known(client), Ping)
 }
 
+// Controller returns the active controller if it answers, because another broker may be cut off from
+// it. Otherwise it returns any broker, which forwards requests to the next controller.
+func Controller(ctx context.Context, client *kgo.Client) (*kgo.Broker, error) {
+	var named sync.Map // by each broker
+	live, err := first(ctx, known(client), func(ctx context.Context, broker *kgo.Broker) error {
+		cluster, err := describeCluster(ctx, broker)
+		if err == nil {
+			named.Store(broker, cluster.ControllerID)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	id, _ := named.Load(live)
+	probing, cancel := context.WithTimeout(ctx, headStart)
+	defer cancel()
+	if controller := client.Broker(int(id.(int32))); Ping(probing, controller) == nil {
+		return controller, nil
+	}
+	return live, nil
+}
+
 // Discover makes the client learn the brokers' addresses. By itself it would ask one bootstrap
 // server, and wait if that is frozen. It asks them in turn, so one of these requests is answered.
 func Discover(ctx context.Context, client *kgo.Client) {
@@ -68,7 +95,7 @@ func Discover(ctx context.Context, client *kgo.Client) {
 	probing, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	_, _ = first(probing, client.SeedBrokers(), func(context.Context, *kgo.Broker) error {
-		// Canceling a request would close a connection that others use.
+		// The probe's deadline would close a connection that others use.
 		_, err := client.Request(ctx, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}})
 		return err
 	})
@@ -143,7 +170,11 @@ func first(ctx context.Context, brokers []*kgo.Broker, try func(context.Context,
 	}
 	answers := make(chan answer, len(brokers))
 	for _, b := range brokers {
-		go func() { answers <- answer{b, try(ctx, b)} }() // ends with ctx
+		go func() { // ends at the deadline, or with the client
+			ctx, cancel := onlyDeadline(ctx)
+			defer cancel()
+			answers <- answer{b, try(ctx, b)}
+		}()
 	}
 	var last answer
 	for range brokers {
@@ -157,6 +188,15 @@ func first(ctx context.Context, brokers []*kgo.Broker, try func(context.Context,
 		}
 	}
 	return last.broker, last.err
+}
+
+// onlyDeadline is for a probe that outlasts its caller. To cancel it would close its connection, and so
+// fail the command's next request to that broker.
+func onlyDeadline(ctx context.Context) (context.Context, context.CancelFunc) {
+	if deadline, has := ctx.Deadline(); has {
+		return context.WithDeadline(context.WithoutCancel(ctx), deadline)
+	}
+	return context.WithCancel(context.WithoutCancel(ctx))
 }
 
 // To returns a route to one broker: its own connection, or else another broker that forwards. That
