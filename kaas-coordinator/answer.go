@@ -80,12 +80,13 @@ func (c *Coordinator) all() []*leadership {
 
 // runAndAwaitCertain does work in the slot of a group, and returns when what it saw and appended
 // there is certain.
-func (c *Coordinator) runAndAwaitCertain(ctx context.Context, id string, notBefore time.Time, work func(*leadership)) error {
+func (c *Coordinator) runAndAwaitCertain(ctx context.Context, id string, work func(*leadership)) error {
+	arrived := arrivalOf(ctx)
 	led, err := c.find(id)
 	if err != nil {
 		return err
 	}
-	return led.runAndAwaitCertain(ctx, notBefore, func() { work(led) })
+	return led.runAndAwaitCertain(ctx, arrived, func() { work(led) })
 }
 
 // runAndAwaitCertain does work under the slot's lock, and returns when what it saw and appended is
@@ -103,7 +104,7 @@ func (l *leadership) runAndAwaitCertain(ctx context.Context, notBefore time.Time
 // inGroupSlot does work under the lock of a group's slot, with the id as it is stored. It returns
 // when the result or refusal is certain. An append brings its own check of the claim.
 func inGroupSlot[T any](ctx context.Context, c *Coordinator, id string, work func(led *leadership, id string) (T, error)) (none T, _ error) {
-	arrived := time.Now()
+	arrived := arrivalOf(ctx)
 	id, led, err := c.enterGroup(id)
 	if err != nil {
 		return none, err

@@ -21,7 +21,7 @@ import (
 func (c *Coordinator) Delete(ctx context.Context, id string) error {
 	id = normal(id)
 	var refusal error
-	if err := c.runAndAwaitCertain(ctx, id, time.Now(), func(led *leadership) { refusal = led.delete(id) }); err != nil {
+	if err := c.runAndAwaitCertain(ctx, id, func(led *leadership) { refusal = led.delete(id) }); err != nil {
 		return err
 	}
 	return refusal
@@ -94,7 +94,7 @@ func (c *Coordinator) DeleteOffsets(ctx context.Context, id string, partitions [
 	}
 	var results []error
 	var refusal error
-	err = c.runAndAwaitCertain(ctx, id, time.Now(), func(led *leadership) { results, refusal = c.deleteOffsets(led, id, partitions) })
+	err = c.runAndAwaitCertain(ctx, id, func(led *leadership) { results, refusal = c.deleteOffsets(led, id, partitions) })
 	if err != nil {
 		return nil, err
 	}

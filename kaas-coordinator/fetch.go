@@ -52,7 +52,7 @@ func (c *Coordinator) tryFetch(ctx context.Context, id string, r FetchRequest) (
 	var stored []found
 	var hold *fetchHold
 	var refusal error
-	err := c.runAndAwaitCertain(ctx, id, time.Now(), func(led *leadership) {
+	err := c.runAndAwaitCertain(ctx, id, func(led *leadership) {
 		hold = led.holdOfFetch(id, r.Partitions)
 		if e := led.groups[id]; hold != nil {
 			refusal = errBlocked

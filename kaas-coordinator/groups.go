@@ -17,7 +17,7 @@ import (
 func (c *Coordinator) Describe(ctx context.Context, id string) (group.Description, error) {
 	id = normal(id)
 	d := group.Description{State: group.Dead}
-	err := c.runAndAwaitCertain(ctx, id, time.Now(), func(led *leadership) {
+	err := c.runAndAwaitCertain(ctx, id, func(led *leadership) {
 		if e := led.groups[id]; e != nil {
 			d = e.describe()
 		}

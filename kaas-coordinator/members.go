@@ -143,7 +143,7 @@ func (c *Coordinator) Leave(ctx context.Context, id string, members []group.Leav
 		return nil, err
 	}
 	var results []error
-	if err := c.runAndAwaitCertain(ctx, id, time.Now(), func(led *leadership) { results = led.leave(id, members) }); err != nil {
+	if err := c.runAndAwaitCertain(ctx, id, func(led *leadership) { results = led.leave(id, members) }); err != nil {
 		return nil, err
 	}
 	return results, nil

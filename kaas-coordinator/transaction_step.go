@@ -79,7 +79,7 @@ func (c *Coordinator) step(
 	if id == "" {
 		return txn.Transaction{}, ErrInvalidTransactionRequest
 	}
-	arrived := time.Now()
+	arrived := arrivalOf(ctx)
 	led, err := c.enter(id)
 	if err != nil {
 		return txn.Transaction{}, err

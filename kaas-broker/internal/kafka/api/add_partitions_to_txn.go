@@ -39,7 +39,7 @@ type addedPartition struct {
 func (h *Handlers) addPartitionsToTxn(ctx context.Context, r *protocol.Request, request *kmsg.AddPartitionsToTxnRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.AddPartitionsToTxnResponse](request)
 	if request.Version >= addBetweenBrokers {
-		h.addForBrokers(ctx, r.Conn, request, response)
+		h.addForBrokers(ctx, r, request, response)
 		return response, ctx.Err()
 	}
 	one := kmsg.AddPartitionsToTxnRequestTransaction{
@@ -58,16 +58,16 @@ func (h *Handlers) addPartitionsToTxn(ctx context.Context, r *protocol.Request, 
 	return response, ctx.Err()
 }
 
-func (h *Handlers) addForBrokers(ctx context.Context, conn *protocol.Conn, request *kmsg.AddPartitionsToTxnRequest, response *kmsg.AddPartitionsToTxnResponse) {
-	if !h.mayCluster(conn, auth.ClusterAction) {
+func (h *Handlers) addForBrokers(ctx context.Context, r *protocol.Request, request *kmsg.AddPartitionsToTxnRequest, response *kmsg.AddPartitionsToTxnResponse) {
+	if !h.mayCluster(r.Conn, auth.ClusterAction) {
 		response.ErrorCode = kerr.ClusterAuthorizationFailed.Code
 		return
 	}
 	response.Transactions = make([]kmsg.AddPartitionsToTxnResponseTransaction, len(request.Transactions))
-	inParallel(len(request.Transactions), func(i int) {
+	forEachID(ctx, r, parallelChanges, len(request.Transactions), func(ctx context.Context, i int) {
 		wanted := &request.Transactions[i]
 		response.Transactions[i].TransactionalID = wanted.TransactionalID
-		response.Transactions[i].Topics = h.addToTransaction(ctx, conn, wanted, request.Version)
+		response.Transactions[i].Topics = h.addToTransaction(ctx, r.Conn, wanted, request.Version)
 	})
 }
 

@@ -12,6 +12,8 @@ package api
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -37,20 +39,49 @@ func isHarmless(err error) bool {
 // isRefusal reports whether err is an error that only the current leader may send.
 func isRefusal(err error) bool { return err != nil && !isHarmless(err) }
 
-// asLeader calls answer with a partition that this broker leads. It returns the result, also nil,
-// only after a claim check, so the caller must discard what answer has found if there is an error.
-func (h *Handlers) asLeader(
-	ctx context.Context, r *protocol.Request, topic *catalog.Topic, index int32, answer func(*storage.Partition) error,
-) error {
-	p, err := h.awaitPartition(ctx, r, topic, index)
+// leaderQuery is what a request wants from one partition.
+type leaderQuery struct {
+	topic *catalog.Topic
+	index int32
+	// answer is called if this broker leads the partition.
+	answer func(context.Context, *storage.Partition) error
+	// reply gets the outcome, once. With an error, it must discard what answer has found.
+	reply func(error)
+}
+
+// asLeader answers all queries of a request, concurrently, and returns when each has its reply.
+// Partitions that are not bound to a journal each need their own claim check, so a volume gets as many
+// queries at a time as it runs file calls. A volume that hangs does not delay the others.
+func (h *Handlers) asLeader(ctx context.Context, r *protocol.Request, queries []leaderQuery) {
+	byVolume := map[string][]*leaderQuery{}
+	for i := range queries {
+		query := &queries[i]
+		if !query.topic.HasPartition(query.index) {
+			h.runQuery(ctx, r, query)
+			continue
+		}
+		volume := query.topic.Location(query.index).Volume
+		byVolume[volume] = append(byVolume[volume], query)
+	}
+	queues := slices.Collect(maps.Values(byVolume))
+	inParallel(len(queues), len(queues), func(volume int) {
+		queue := queues[volume]
+		inParallel(parallelPerVolume, len(queue), func(i int) { h.runQuery(ctx, r, queue[i]) })
+	})
+}
+
+// runQuery replies after a claim check, also with nil, unless the error is harmless.
+func (h *Handlers) runQuery(ctx context.Context, r *protocol.Request, query *leaderQuery) {
+	p, err := h.awaitPartition(ctx, r, query.topic, query.index)
 	if err != nil {
-		return err
+		query.reply(err)
+		return
 	}
-	err = answer(p)
-	if isHarmless(err) {
-		return err
+	err = query.answer(ctx, p)
+	if !isHarmless(err) {
+		err = cmp.Or(p.Confirm(ctx, r.Received), err)
 	}
-	return cmp.Or(p.Confirm(ctx, r.Received), err)
+	query.reply(err)
 }
 
 // claimCheck is given a partition and its error in a response, which may be nil. A result other

@@ -36,7 +36,7 @@ func (h *Handlers) consumerGroupDescribe(
 	budget := budgetFor(r)
 	defer budget.fit()
 	response.Groups = make([]kmsg.ConsumerGroupDescribeResponseGroup, len(request.Groups))
-	inParallel(len(request.Groups), func(i int) {
+	forEachID(ctx, r, parallelDescriptions, len(request.Groups), func(ctx context.Context, i int) {
 		row := &response.Groups[i]
 		row.Group, row.AuthorizedOperations = request.Groups[i], notAsked
 		d, err := h.describeMembers(ctx, r.Conn, budget, row.Group, Groups.DescribeConsumers)

@@ -46,11 +46,12 @@ func (h *Handlers) createTopics(ctx context.Context, r *protocol.Request, reques
 	client := deadlineOf(r, request.TimeoutMillis)
 	h.executeCreations(ctx, client, creations, request.ValidateOnly)
 	response := responseTo[*kmsg.CreateTopicsResponse](request)
+	describer := topicconfig.NewDescriber(h.values())
 	for _, c := range creations {
 		if c.err == nil && !request.ValidateOnly {
 			h.awaitServed(ctx, c.topic, 0, client.until)
 		}
-		response.Topics = append(response.Topics, h.createdTopic(ctx, r.Conn, c))
+		response.Topics = append(response.Topics, h.createdTopic(ctx, r.Conn, describer, c))
 	}
 	return response, ctx.Err()
 }
@@ -211,7 +212,7 @@ func (h *Handlers) executeCreations(ctx context.Context, client requestDeadline,
 
 // createdTopic is the response for one topic. It includes the configuration only if the client may
 // describe that.
-func (h *Handlers) createdTopic(ctx context.Context, conn *protocol.Conn, c *creation) kmsg.CreateTopicsResponseTopic {
+func (h *Handlers) createdTopic(ctx context.Context, conn *protocol.Conn, describer *topicconfig.Describer, c *creation) kmsg.CreateTopicsResponseTopic {
 	row := kmsg.NewCreateTopicsResponseTopic()
 	row.Topic, row.Configs = c.wanted.Topic, []kmsg.CreateTopicsResponseTopicConfig{}
 	row.ErrorCode, row.ErrorMessage = h.refusalOf(ctx, c.wanted.Topic, c.err)
@@ -224,7 +225,7 @@ func (h *Handlers) createdTopic(ctx context.Context, conn *protocol.Conn, c *cre
 		return row
 	}
 	row.NumPartitions, row.ReplicationFactor = c.topic.Partitions, int16(replicaCount(c.topic, 0, len(h.Cluster.Brokers())))
-	for _, entry := range topicconfig.Describe(h.values(), c.topic.Overrides, nil) {
+	for _, entry := range describer.Describe(c.topic.Overrides, nil) {
 		config := kmsg.NewCreateTopicsResponseTopicConfig()
 		config.Name, config.Value, config.Source = entry.Name, entry.Value, int8(entry.Source)
 		config.ReadOnly, config.IsSensitive = entry.ReadOnly, entry.Sensitive

@@ -23,7 +23,7 @@ func (h *Handlers) deleteGroups(ctx context.Context, r *protocol.Request, reques
 	response := responseTo[*kmsg.DeleteGroupsResponse](request)
 	ids := once(request.Groups)
 	response.Groups = make([]kmsg.DeleteGroupsResponseGroup, len(ids))
-	inParallel(len(ids), func(i int) {
+	forEachID(ctx, r, parallelChanges, len(ids), func(ctx context.Context, i int) {
 		err := h.mayGroup(r.Conn, auth.Delete, ids[i])
 		if err == nil {
 			err = h.Groups.Delete(ctx, ids[i])

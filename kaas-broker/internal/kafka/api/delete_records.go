@@ -24,23 +24,19 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// deletion is one partition of a request whose records may be deleted.
-type deletion struct {
-	topic  *catalog.Topic
-	offset int64
-	row    *kmsg.DeleteRecordsResponseTopicPartition
-}
-
 func (h *Handlers) deleteRecords(ctx context.Context, r *protocol.Request, request *kmsg.DeleteRecordsRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.DeleteRecordsResponse](request)
 	limited, cancel := context.WithTimeout(ctx, max(time.Duration(request.TimeoutMillis)*time.Millisecond, leastTimeout))
 	defer cancel()
 	snapshot := h.Catalog.Snapshot()
 	onlyOnce(request)
-	var deletions []deletion
+	var queries []leaderQuery
 	response.Topics = make([]kmsg.DeleteRecordsResponseTopic, len(request.Topics))
 	for t, wanted := range request.Topics {
 		topic, err := h.topicFor(r.Conn, snapshot, auth.Delete, wanted.Topic)
+		if err == nil && topic.Internal {
+			err = kerr.InvalidTopicException
+		}
 		answer := &response.Topics[t]
 		answer.Topic = wanted.Topic
 		answer.Partitions = make([]kmsg.DeleteRecordsResponseTopicPartition, len(wanted.Partitions))
@@ -51,14 +47,10 @@ func (h *Handlers) deleteRecords(ctx context.Context, r *protocol.Request, reque
 				row.ErrorCode = codeOf(err)
 				continue
 			}
-			deletions = append(deletions, deletion{topic, partition.Offset, row})
+			queries = append(queries, deleteBefore(topic, partition.Offset, row))
 		}
 	}
-	inParallel(len(deletions), func(i int) {
-		d := deletions[i]
-		low, err := h.deleteBefore(limited, r, d.topic, d.row.Partition, d.offset)
-		d.row.LowWatermark, d.row.ErrorCode = low, codeOf(err)
-	})
+	h.asLeader(limited, r, queries)
 	return response, ctx.Err()
 }
 
@@ -84,21 +76,23 @@ func onlyOnce(request *kmsg.DeleteRecordsRequest) {
 	}
 }
 
-// deleteBefore moves a partition's log start and returns it, -1 with an error.
-func (h *Handlers) deleteBefore(ctx context.Context, r *protocol.Request, topic *catalog.Topic, index int32, offset int64) (int64, error) {
-	if topic.Internal {
-		return -1, kerr.InvalidTopicException
+// deleteBefore moves a partition's log start.
+func deleteBefore(topic *catalog.Topic, offset int64, row *kmsg.DeleteRecordsResponseTopicPartition) leaderQuery {
+	return leaderQuery{
+		topic: topic,
+		index: row.Partition,
+		answer: func(ctx context.Context, p *storage.Partition) (err error) {
+			if !topic.Effective.Delete {
+				return kerr.PolicyViolation
+			}
+			row.LowWatermark, err = p.DeleteRecords(ctx, offset)
+			return err
+		},
+		reply: func(err error) {
+			row.ErrorCode = codeOf(err)
+			if err != nil {
+				row.LowWatermark = -1
+			}
+		},
 	}
-	var start int64
-	err := h.asLeader(ctx, r, topic, index, func(p *storage.Partition) (err error) {
-		if !topic.Effective.Delete {
-			return kerr.PolicyViolation
-		}
-		start, err = p.DeleteRecords(ctx, offset)
-		return err
-	})
-	if err != nil {
-		return -1, err
-	}
-	return start, nil
 }

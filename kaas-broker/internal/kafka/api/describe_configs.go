@@ -47,7 +47,9 @@ func (h *Handlers) describeConfigs(ctx context.Context, r *protocol.Request, req
 	if err := countAnswer(ctx, r, h.sizeOfConfigs(request)); err != nil {
 		return nil, err
 	}
-	view := configView{h.Catalog.Snapshot(), h.values()}
+	view := configView{topics: h.Catalog.Snapshot(), values: h.values()}
+	view.describer = topicconfig.NewDescriber(view.values)
+	response.Resources = make([]kmsg.DescribeConfigsResponseResource, 0, len(request.Resources))
 	seen, repeats := map[configResource]bool{}, 0
 	for _, wanted := range request.Resources {
 		resource := configResource{wanted.ResourceType, wanted.ResourceName}
@@ -64,8 +66,9 @@ func (h *Handlers) describeConfigs(ctx context.Context, r *protocol.Request, req
 		if err != nil {
 			row.ErrorCode, row.ErrorMessage = h.refusalOf(ctx, "resource "+wanted.ResourceName, err)
 		}
-		for _, entry := range entries {
-			row.Configs = append(row.Configs, describedConfig(request, entry))
+		row.Configs = make([]kmsg.DescribeConfigsResponseResourceConfig, len(entries))
+		for i := range entries {
+			row.Configs[i] = describedConfig(request, &entries[i])
 		}
 		response.Resources = append(response.Resources, row)
 	}
@@ -75,6 +78,7 @@ func (h *Handlers) describeConfigs(ctx context.Context, r *protocol.Request, req
 // sizeOfConfigs estimates the response size: each resource once, and the allowed repeats.
 func (h *Handlers) sizeOfConfigs(request *kmsg.DescribeConfigsRequest) int {
 	snapshot, size := h.Catalog.Snapshot(), 0
+	loggers, topicKeys := len(h.Levels.Names()), len(topicconfig.Keys())
 	seen, repeats := map[configResource]bool{}, 0
 	for _, wanted := range request.Resources {
 		resource := configResource{wanted.ResourceType, wanted.ResourceName}
@@ -85,9 +89,9 @@ func (h *Handlers) sizeOfConfigs(request *kmsg.DescribeConfigsRequest) int {
 		if repeats > maxRepeats {
 			return size
 		}
-		keys := len(h.Levels.Names())
+		keys := loggers
 		if topic, known := snapshot.ByName(resource.name); known && resource.kind == kmsg.ConfigResourceTypeTopic {
-			keys = len(topicconfig.Keys())
+			keys = topicKeys
 			for _, value := range topic.Overrides {
 				size += 2 * len(value) // as the value and as a synonym
 			}
@@ -109,8 +113,9 @@ func (h *Handlers) sizeOfConfigs(request *kmsg.DescribeConfigsRequest) int {
 
 // configView is the state that one response describes.
 type configView struct {
-	topics *catalog.Snapshot
-	values config.Values // of this broker
+	topics    *catalog.Snapshot
+	values    config.Values // of this broker
+	describer *topicconfig.Describer
 }
 
 func (h *Handlers) configEntries(conn *protocol.Conn, view configView, resource configResource, names []string) ([]configdef.Entry, error) {
@@ -126,7 +131,7 @@ func (h *Handlers) configEntries(conn *protocol.Conn, view configView, resource 
 		if err != nil {
 			return nil, err
 		}
-		return topicconfig.Describe(view.values, topic.Overrides, names), nil
+		return view.describer.Describe(topic.Overrides, names), nil
 	case kmsg.ConfigResourceTypeGroupConfig:
 		return only(groupconfig.Describe(view.values, h.Policies.Current().Groups[resource.name]), names), nil
 	case kmsg.ConfigResourceTypeBrokerLogger:
@@ -168,7 +173,7 @@ func only(entries []configdef.Entry, names []string) []configdef.Entry {
 
 // describedConfig leaves out what the client did not request. The encoder leaves out the fields
 // that the version lacks.
-func describedConfig(request *kmsg.DescribeConfigsRequest, entry configdef.Entry) kmsg.DescribeConfigsResponseResourceConfig {
+func describedConfig(request *kmsg.DescribeConfigsRequest, entry *configdef.Entry) kmsg.DescribeConfigsResponseResourceConfig {
 	row := kmsg.NewDescribeConfigsResponseResourceConfig()
 	row.Name, row.Value, row.ReadOnly, row.IsSensitive = entry.Name, entry.Value, entry.ReadOnly, entry.Sensitive
 	row.Source, row.ConfigType = kmsg.ConfigSource(entry.Source), kmsg.ConfigType(entry.Type)

@@ -31,7 +31,7 @@ func (h *Handlers) describeGroups(ctx context.Context, r *protocol.Request, requ
 	budget := budgetFor(r)
 	defer budget.fit()
 	response.Groups = make([]kmsg.DescribeGroupsResponseGroup, len(request.Groups))
-	inParallel(len(request.Groups), func(i int) {
+	forEachID(ctx, r, parallelDescriptions, len(request.Groups), func(ctx context.Context, i int) {
 		response.Groups[i] = h.describeGroup(ctx, r.Conn, budget, request.Version, request.Groups[i])
 	})
 	for i := range response.Groups {

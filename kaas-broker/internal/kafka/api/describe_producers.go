@@ -14,6 +14,7 @@ package api
 
 import (
 	"context"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -28,6 +29,8 @@ func (h *Handlers) describeProducers(ctx context.Context, r *protocol.Request, r
 	snapshot := h.Catalog.Snapshot()
 	budget := budgetFor(r)
 	defer budget.fit()
+	listing := producerListing{budget: budget, now: h.ExpiryClock(), copying: make(chan struct{}, 1)}
+	var queries []leaderQuery
 	response.Topics = make([]kmsg.DescribeProducersResponseTopic, len(request.Topics))
 	for t, wanted := range request.Topics {
 		var topic *catalog.Topic
@@ -45,29 +48,54 @@ func (h *Handlers) describeProducers(ctx context.Context, r *protocol.Request, r
 				row.ErrorCode, row.ErrorMessage = plainly(err)
 				continue
 			}
-			row.ErrorCode = codeOf(h.producersOf(ctx, r, budget, topic, row))
+			queries = append(queries, listing.query(topic, row))
 		}
 	}
+	h.asLeader(ctx, r, queries)
 	return response, ctx.Err()
 }
 
-// producersOf fills in the producers of a partition.
-func (h *Handlers) producersOf(
-	ctx context.Context, r *protocol.Request, budget *responseBudget, topic *catalog.Topic, row *kmsg.DescribeProducersResponseTopicPartition,
-) error {
+// producerListing lists the producers of one request's partitions.
+type producerListing struct {
+	budget *responseBudget
+	now    time.Time // by the clock of expiry
+	// copying lets only one partition's producers be in memory before they are charged to the budget.
+	// It is a channel, because its holder may wait for memory.
+	copying chan struct{}
+}
+
+func (l *producerListing) query(topic *catalog.Topic, row *kmsg.DescribeProducersResponseTopicPartition) leaderQuery {
 	var producers []storage.ProducerState
-	err := h.asLeader(ctx, r, topic, row.Partition, func(p *storage.Partition) error {
-		if err := budget.left(); err != nil {
+	return leaderQuery{
+		topic: topic,
+		index: row.Partition,
+		answer: func(ctx context.Context, p *storage.Partition) (err error) {
+			producers, err = l.copyProducers(ctx, p)
 			return err
-		}
-		producers = p.Producers()
-		return budget.take(ctx, rowBytes*len(producers))
-	})
-	if err != nil {
-		return err
+		},
+		reply: func(err error) {
+			row.ErrorCode = codeOf(err)
+			if err == nil {
+				addActiveProducers(row, producers, l.now.Add(-topic.Effective.ProducerExpiry).UnixMilli())
+			}
+			producers = nil // The query outlives its reply.
+		},
 	}
-	// The log drops expired producers at its next checkpoint, which an idle partition never reaches.
-	expiredAt := h.ExpiryClock().Add(-topic.Effective.ProducerExpiry).UnixMilli()
+}
+
+func (l *producerListing) copyProducers(ctx context.Context, p *storage.Partition) ([]storage.ProducerState, error) {
+	l.copying <- struct{}{}
+	defer func() { <-l.copying }()
+	if err := l.budget.left(); err != nil {
+		return nil, err
+	}
+	producers := p.Producers()
+	return producers, l.budget.take(ctx, rowBytes*len(producers))
+}
+
+// addActiveProducers omits expired producers. The log drops them at its next checkpoint, which an idle
+// partition never reaches.
+func addActiveProducers(row *kmsg.DescribeProducersResponseTopicPartition, producers []storage.ProducerState, expiredAt int64) {
 	for _, known := range producers {
 		if known.LastSeen <= expiredAt && known.TransactionStart < 0 {
 			continue
@@ -77,5 +105,4 @@ func (h *Handlers) producersOf(
 			CoordinatorEpoch: known.CoordinatorEpoch, CurrentTxnStartOffset: known.TransactionStart,
 		})
 	}
-	return nil
 }

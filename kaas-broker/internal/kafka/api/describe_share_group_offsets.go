@@ -48,16 +48,27 @@ func (h *Handlers) describeShareGroupOffsets(
 	budget := budgetFor(r)
 	defer budget.fit()
 	response.Groups = make([]kmsg.DescribeShareGroupOffsetsResponseGroup, len(request.Groups))
-	inParallel(len(request.Groups), func(i int) {
-		wanted, row := &request.Groups[i], &response.Groups[i]
-		topics, stored, err := h.shareOffsetsOf(ctx, r.Conn, budget, wanted.GroupID, wanted.Topics)
-		row.GroupID, row.Topics = wanted.GroupID, topics
-		if err != nil {
-			row.ErrorCode, row.ErrorMessage = codeOf(err), groupMessage(err)
-		} else if adminapi.Has(&wanted.UnknownTags) {
-			h.addDeadLetters(r.Conn, row, stored)
-		}
+	groups := make([]shareGroupOffsets, len(request.Groups))
+	forEachID(ctx, r, parallelDescriptions, len(groups), func(ctx context.Context, i int) {
+		groups[i] = h.shareOffsetsOf(ctx, r.Conn, budget, request.Groups[i].GroupID, request.Groups[i].Topics)
 	})
+	bounds := h.boundsOfShares(ctx, groups)
+	for i, found := range groups {
+		wanted, row := &request.Groups[i], &response.Groups[i]
+		row.GroupID = wanted.GroupID
+		if found.err != nil {
+			row.ErrorCode, row.ErrorMessage = codeOf(found.err), groupMessage(found.err)
+			continue
+		}
+		rows := shareOffsetRows(found.stored, bounds)
+		row.Topics = make([]shareOffsetsTopic, len(found.wanted))
+		for t := range found.wanted {
+			row.Topics[t] = h.selectShareOffsets(r.Conn, &found.wanted[t], rows)
+		}
+		if adminapi.Has(&wanted.UnknownTags) {
+			h.addDeadLetters(r.Conn, row, found.stored)
+		}
+	}
 	return response, ctx.Err()
 }
 
@@ -79,18 +90,25 @@ func (h *Handlers) addDeadLetters(conn *protocol.Conn, row *kmsg.DescribeShareGr
 	}
 }
 
+// shareGroupOffsets is what the coordinator has for one group of a request.
+type shareGroupOffsets struct {
+	stored []coordinator.ShareOffset
+	wanted []shareOffsetsQuery
+	err    error
+}
+
 func (h *Handlers) shareOffsetsOf(
 	ctx context.Context, conn *protocol.Conn, budget *responseBudget, id string, wanted []shareOffsetsQuery,
-) ([]shareOffsetsTopic, []coordinator.ShareOffset, error) {
+) shareGroupOffsets {
 	if err := h.mayGroup(conn, auth.Describe, id); err != nil {
-		return nil, nil, err
+		return shareGroupOffsets{err: err}
 	}
 	if err := budget.left(); err != nil {
-		return nil, nil, err
+		return shareGroupOffsets{err: err}
 	}
 	stored, err := h.Groups.ShareOffsets(ctx, id)
 	if err != nil {
-		return nil, nil, err
+		return shareGroupOffsets{err: err}
 	}
 	if wanted == nil {
 		wanted = h.describableShareTopics(conn, stored)
@@ -100,13 +118,9 @@ func (h *Handlers) shareOffsetsOf(
 		size += len(topic.Topic) + rowBytes*(1+len(topic.Partitions))
 	}
 	if err := budget.take(ctx, size); err != nil {
-		return nil, nil, err
+		return shareGroupOffsets{err: err}
 	}
-	rows, topics := h.shareOffsetRows(ctx, stored), make([]shareOffsetsTopic, len(wanted))
-	for i := range wanted {
-		topics[i] = h.selectShareOffsets(conn, &wanted[i], rows)
-	}
-	return topics, stored, nil
+	return shareGroupOffsets{stored: stored, wanted: wanted}
 }
 
 func (h *Handlers) describableShareTopics(conn *protocol.Conn, stored []coordinator.ShareOffset) (topics []shareOffsetsQuery) {
@@ -120,22 +134,29 @@ func (h *Handlers) describableShareTopics(conn *protocol.Conn, stored []coordina
 	return topics
 }
 
-func (h *Handlers) shareOffsetRows(ctx context.Context, stored []coordinator.ShareOffset) map[share.Partition]*shareOffsetRow {
-	rows := make(map[share.Partition]*shareOffsetRow, len(stored))
-	for _, o := range stored {
-		rows[o.Partition] = &shareOffsetRow{
-			Partition: o.Partition.Partition, StartOffset: o.State.Start(), LeaderEpoch: max(o.State.LoadedBy, 0), Lag: -1,
+// boundsOfShares asks each leader once, for the partitions of all groups.
+func (h *Handlers) boundsOfShares(ctx context.Context, groups []shareGroupOffsets) map[share.Partition]peer.Bounds {
+	partitions := map[share.Partition]bool{}
+	for _, found := range groups {
+		for _, o := range found.stored {
+			partitions[o.Partition] = true
 		}
 	}
-	if len(rows) == 0 || h.LogBounds == nil {
-		return rows
+	if len(partitions) == 0 || h.LogBounds == nil {
+		return nil
 	}
 	defer worktime.Pause(ctx)()
-	bounds := h.LogBounds(ctx, slices.Collect(maps.Keys(rows)))
+	return h.LogBounds(ctx, slices.Collect(maps.Keys(partitions)))
+}
+
+func shareOffsetRows(stored []coordinator.ShareOffset, bounds map[share.Partition]peer.Bounds) map[share.Partition]*shareOffsetRow {
+	rows := make(map[share.Partition]*shareOffsetRow, len(stored))
 	for _, o := range stored {
+		row := &shareOffsetRow{Partition: o.Partition.Partition, StartOffset: o.State.Start(), LeaderEpoch: max(o.State.LoadedBy, 0), Lag: -1}
 		if log, known := bounds[o.Partition]; known {
-			rows[o.Partition].Lag = o.State.Lag(log.LogStart, log.HighWatermark)
+			row.Lag = o.State.Lag(log.LogStart, log.HighWatermark)
 		}
+		rows[o.Partition] = row
 	}
 	return rows
 }

@@ -24,7 +24,7 @@ func (h *Handlers) describeTransactions(ctx context.Context, r *protocol.Request
 	budget := budgetFor(r)
 	defer budget.fit()
 	response.TransactionStates = make([]kmsg.DescribeTransactionsResponseTransactionState, len(request.TransactionalIDs))
-	inParallel(len(request.TransactionalIDs), func(i int) {
+	forEachID(ctx, r, parallelDescriptions, len(request.TransactionalIDs), func(ctx context.Context, i int) {
 		response.TransactionStates[i] = h.describeTransaction(ctx, r.Conn, budget, request.TransactionalIDs[i])
 	})
 	return response, ctx.Err()

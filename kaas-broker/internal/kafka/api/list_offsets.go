@@ -27,6 +27,7 @@ package api
 import (
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -69,12 +70,10 @@ func isSearch(timestamp int64) bool {
 func (h *Handlers) listOffsets(ctx context.Context, r *protocol.Request, request *kmsg.ListOffsetsRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.ListOffsetsResponse](request)
 	snapshot := h.Catalog.Snapshot()
-	h.beginListOffsets(ctx, r, snapshot, request)
 	lookups, cancel := withListOffsetsTimeout(ctx, r, request)
 	defer cancel()
 	twice := namedTwice(request)
-	var remote []func(context.Context)
-	var searches volumeSearches
+	var inMemory, local, remote []leaderQuery // by where their answers are
 	response.Topics = make([]kmsg.ListOffsetsResponseTopic, 0, len(request.Topics))
 	for _, wanted := range request.Topics {
 		topic, err := h.topicFor(r.Conn, snapshot, auth.Describe, wanted.Topic)
@@ -96,23 +95,26 @@ func (h *Handlers) listOffsets(ctx context.Context, r *protocol.Request, request
 			case request.IsolationLevel != readUncommitted && request.IsolationLevel != readCommitted:
 				found = kerr.UnknownServerError
 			case h.searchesRemote(topic, partition.Partition, partition.Timestamp):
-				remote = append(remote, func(ctx context.Context) {
-					row.ErrorCode = codeOf(h.offsetsOf(ctx, r, request, topic, partition, row))
-				})
-			case isSearch(partition.Timestamp) && topic.HasPartition(partition.Partition):
-				searches.add(topic.Location(partition.Partition).Volume, func() {
-					row.ErrorCode = codeOf(h.offsetsOf(lookups, r, request, topic, partition, row))
-				})
-				continue
+				remote = append(remote, h.offsetsOf(request, topic, partition, row))
+			case isSearch(partition.Timestamp):
+				local = append(local, h.offsetsOf(request, topic, partition, row))
 			default:
-				found = h.offsetsOf(lookups, r, request, topic, partition, row)
+				inMemory = append(inMemory, h.offsetsOf(request, topic, partition, row))
 			}
 			row.ErrorCode = codeOf(found)
 		}
 		response.Topics = append(response.Topics, answer)
 	}
-	h.searchRemote(lookups, hasOwnTimeout(request), remote)
-	searches.wait()
+	// No kind of lookup waits for another, which could use up its time.
+	var searches sync.WaitGroup
+	if len(local) > 0 {
+		searches.Go(func() { h.asLeader(lookups, r, local) })
+	}
+	if len(remote) > 0 {
+		searches.Go(func() { h.searchRemote(lookups, r, hasOwnTimeout(request), remote) })
+	}
+	h.asLeader(lookups, r, inMemory)
+	searches.Wait()
 	return response, ctx.Err()
 }
 
@@ -157,46 +159,34 @@ func namedTwice(request *kmsg.ListOffsetsRequest) map[partitionName]bool {
 	return seen
 }
 
-// beginListOffsets begins the claim checks of all partitions, so that they run at the same time.
-func (h *Handlers) beginListOffsets(ctx context.Context, r *protocol.Request, snapshot *catalog.Snapshot, request *kmsg.ListOffsetsRequest) {
-	ended := endedContext(ctx)
-	for _, wanted := range request.Topics {
-		topic, known := snapshot.ByName(wanted.Topic)
-		if !known || !h.seesTopic(r.Conn, wanted.Topic) {
-			continue
-		}
-		for _, partition := range wanted.Partitions {
-			if p, err := h.partition(topic, partition.Partition); err == nil {
-				_ = p.Confirm(ended, r.Received)
-			}
-		}
-	}
-}
-
-func (h *Handlers) offsetsOf(ctx context.Context, r *protocol.Request, request *kmsg.ListOffsetsRequest, topic *catalog.Topic,
+func (h *Handlers) offsetsOf(request *kmsg.ListOffsetsRequest, topic *catalog.Topic,
 	wanted *kmsg.ListOffsetsRequestTopicPartition, row *kmsg.ListOffsetsResponseTopicPartition,
-) error {
-	found := *row
-	err := h.asLeader(ctx, r, topic, wanted.Partition, func(p *storage.Partition) error {
-		err := compareLeaderEpoch(p, wanted.CurrentLeaderEpoch)
-		if err != nil {
-			return err
-		}
-		switch {
-		case request.Version == 0:
-			found.OldStyleOffsets, err = h.boundaries(ctx, p, wanted.Timestamp, int(wanted.MaxNumOffsets))
-		case request.Version >= listOffsetsWithTiered && wanted.Timestamp <= timeLatestTiered:
-			found.Offset, found.LeaderEpoch = tieredOffset(topic, p, wanted.Timestamp, request.IsolationLevel)
-		default:
-			err = h.offsetAt(ctx, p, wanted.Timestamp, request.IsolationLevel, &found)
-		}
-		return readError(p, err)
-	})
-	if err != nil {
-		return err
+) leaderQuery {
+	return leaderQuery{
+		topic: topic,
+		index: wanted.Partition,
+		answer: func(ctx context.Context, p *storage.Partition) error {
+			err := compareLeaderEpoch(p, wanted.CurrentLeaderEpoch)
+			if err != nil {
+				return err
+			}
+			switch {
+			case request.Version == 0:
+				row.OldStyleOffsets, err = h.boundaries(ctx, p, wanted.Timestamp, int(wanted.MaxNumOffsets))
+			case request.Version >= listOffsetsWithTiered && wanted.Timestamp <= timeLatestTiered:
+				row.Offset, row.LeaderEpoch = tieredOffset(topic, p, wanted.Timestamp, request.IsolationLevel)
+			default:
+				err = h.offsetAt(ctx, p, wanted.Timestamp, request.IsolationLevel, row)
+			}
+			return readError(p, err)
+		},
+		reply: func(err error) {
+			if err != nil {
+				*row = kmsg.NewListOffsetsResponseTopicPartition()
+				row.Partition, row.ErrorCode = wanted.Partition, codeOf(err)
+			}
+		},
 	}
-	*row = found
-	return nil
 }
 
 // offsetAt fills in what the partition has at a time.

@@ -3,9 +3,8 @@ package api
 import (
 	"context"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
+	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
@@ -22,26 +21,15 @@ func (h *Handlers) searchesRemote(topic *catalog.Topic, index int32, timestamp i
 	return err == nil && p.Tiers().Remote
 }
 
-// searchRemote runs once a request's other lookups have begun, so that an outage of the store cannot
-// use up their time. The request's own timeout replaces the broker's (KIP-1075).
-func (h *Handlers) searchRemote(ctx context.Context, hasTimeout bool, searches []func(context.Context)) {
-	if len(searches) == 0 {
-		return
-	}
+// searchRemote is asLeader for searches of the remote store. The request's own timeout replaces the
+// broker's (KIP-1075).
+func (h *Handlers) searchRemote(ctx context.Context, r *protocol.Request, hasTimeout bool, searches []leaderQuery) {
 	if !hasTimeout {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, h.values().RemoteStorage().ListOffsetsTimeout)
 		defer cancel()
 	}
-	var running errgroup.Group
-	running.SetLimit(parallelRemoteSearches)
-	for _, search := range searches {
-		running.Go(func() error {
-			search(ctx)
-			return nil
-		})
-	}
-	_ = running.Wait()
+	inParallel(parallelRemoteSearches, len(searches), func(i int) { h.runQuery(ctx, r, &searches[i]) })
 }
 
 // tieredOffset answers timeLatestTiered and timeEarliestPendingUpload, with -1 if there is none.

@@ -45,7 +45,7 @@ func (h *Handlers) offsetFetch(ctx context.Context, r *protocol.Request, request
 		return response, ctx.Err()
 	}
 	response.Groups = make([]kmsg.OffsetFetchResponseGroup, len(request.Groups))
-	inParallel(len(request.Groups), func(i int) {
+	forEachID(ctx, r, parallelDescriptions, len(request.Groups), func(ctx context.Context, i int) {
 		response.Groups[i] = h.committedOf(ctx, r.Conn, budget, request, &request.Groups[i])
 	})
 	return response, ctx.Err()

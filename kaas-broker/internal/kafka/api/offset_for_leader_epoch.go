@@ -28,43 +28,49 @@ func (h *Handlers) offsetForLeaderEpoch(ctx context.Context, r *protocol.Request
 	response := responseTo[*kmsg.OffsetForLeaderEpochResponse](request)
 	snapshot := h.Catalog.Snapshot()
 	everyTopic := h.hasClusterACL(r.Conn, auth.ClusterAction) // brokers have it
-	for _, wanted := range request.Topics {
+	var queries []leaderQuery
+	response.Topics = make([]kmsg.OffsetForLeaderEpochResponseTopic, len(request.Topics))
+	for t, wanted := range request.Topics {
 		topic, err := findTopic(snapshot, wanted.Topic)
 		if !everyTopic && !h.mayTopic(r.Conn, auth.Describe, wanted.Topic) {
-			topic, err = nil, kerr.TopicAuthorizationFailed
+			err = kerr.TopicAuthorizationFailed
 		}
-		answer := kmsg.NewOffsetForLeaderEpochResponseTopic()
+		answer := &response.Topics[t]
 		answer.Topic = wanted.Topic
-		for _, partition := range wanted.Partitions {
-			row := kmsg.NewOffsetForLeaderEpochResponseTopicPartition()
-			row.Partition, row.LeaderEpoch, row.EndOffset = partition.Partition, -1, -1
-			found := err
-			if found == nil {
-				found = h.endOfEpoch(ctx, r, topic, &partition, &row)
+		answer.Partitions = make([]kmsg.OffsetForLeaderEpochResponseTopicPartition, len(wanted.Partitions))
+		for i := range wanted.Partitions {
+			row := &answer.Partitions[i]
+			*row = kmsg.OffsetForLeaderEpochResponseTopicPartition{
+				Partition: wanted.Partitions[i].Partition, LeaderEpoch: -1, EndOffset: -1, ErrorCode: codeOf(err),
 			}
-			row.ErrorCode = codeOf(found)
-			answer.Partitions = append(answer.Partitions, row)
+			if err == nil {
+				queries = append(queries, endOfEpoch(topic, &wanted.Partitions[i], row))
+			}
 		}
-		response.Topics = append(response.Topics, answer)
 	}
+	h.asLeader(ctx, r, queries)
 	return response, ctx.Err()
 }
 
-func (h *Handlers) endOfEpoch(ctx context.Context, r *protocol.Request, topic *catalog.Topic,
-	wanted *kmsg.OffsetForLeaderEpochRequestTopicPartition, row *kmsg.OffsetForLeaderEpochResponseTopicPartition,
-) error {
-	var epoch storage.Epoch
-	var end int64
-	err := h.asLeader(ctx, r, topic, wanted.Partition, func(p *storage.Partition) error {
-		epoch, end = p.OffsetForLeaderEpoch(storage.Epoch(wanted.LeaderEpoch))
-		if wanted.LeaderEpoch == 0 && p.EpochForOffset(p.Offsets().LogStart) != 0 {
-			epoch, end = 0, p.Offsets().HighWatermark
-		}
-		return compareLeaderEpoch(p, wanted.CurrentLeaderEpoch)
-	})
-	if err != nil {
-		return err
+func endOfEpoch(
+	topic *catalog.Topic, wanted *kmsg.OffsetForLeaderEpochRequestTopicPartition, row *kmsg.OffsetForLeaderEpochResponseTopicPartition,
+) leaderQuery {
+	return leaderQuery{
+		topic: topic,
+		index: wanted.Partition,
+		answer: func(_ context.Context, p *storage.Partition) error {
+			epoch, end := p.OffsetForLeaderEpoch(storage.Epoch(wanted.LeaderEpoch))
+			if wanted.LeaderEpoch == 0 && p.EpochForOffset(p.Offsets().LogStart) != 0 {
+				epoch, end = 0, p.Offsets().HighWatermark
+			}
+			row.LeaderEpoch, row.EndOffset = int32(epoch), end
+			return compareLeaderEpoch(p, wanted.CurrentLeaderEpoch)
+		},
+		reply: func(err error) {
+			row.ErrorCode = codeOf(err)
+			if err != nil {
+				row.LeaderEpoch, row.EndOffset = -1, -1
+			}
+		},
 	}
-	row.LeaderEpoch, row.EndOffset = int32(epoch), end
-	return nil
 }

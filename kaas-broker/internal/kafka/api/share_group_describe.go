@@ -24,7 +24,7 @@ func (h *Handlers) shareGroupDescribe(ctx context.Context, r *protocol.Request, 
 	budget := budgetFor(r)
 	defer budget.fit()
 	response.Groups = make([]kmsg.ShareGroupDescribeResponseGroup, len(request.GroupIDs))
-	inParallel(len(request.GroupIDs), func(i int) {
+	forEachID(ctx, r, parallelDescriptions, len(request.GroupIDs), func(ctx context.Context, i int) {
 		row := &response.Groups[i]
 		row.GroupID, row.AuthorizedOperations = request.GroupIDs[i], notAsked
 		d, err := h.describeMembers(ctx, r.Conn, budget, row.GroupID, Groups.DescribeShareGroup)

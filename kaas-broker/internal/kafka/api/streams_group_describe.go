@@ -34,7 +34,7 @@ func (h *Handlers) streamsGroupDescribe(
 	budget := budgetFor(r)
 	defer budget.fit()
 	response.Groups = make([]kmsg.StreamsGroupDescribeResponseGroup, len(request.Groups))
-	inParallel(len(request.Groups), func(i int) {
+	forEachID(ctx, r, parallelDescriptions, len(request.Groups), func(ctx context.Context, i int) {
 		row := &response.Groups[i]
 		row.Group, row.AuthorizedOperations = request.Groups[i], notAsked
 		d, err := h.describeStreams(ctx, r.Conn, budget, row.Group)

@@ -34,45 +34,48 @@ func (h *Handlers) writeTxnMarkers(ctx context.Context, r *protocol.Request, req
 	allowed := request.Version >= markersWithVersion && h.hasClusterACL(r.Conn, auth.Alter) || h.mayCluster(r.Conn, auth.ClusterAction)
 	snapshot := h.Catalog.Snapshot()
 	response.Markers = make([]kmsg.WriteTxnMarkersResponseMarker, len(request.Markers))
-	for m := range request.Markers {
-		marker, answer := &request.Markers[m], &response.Markers[m]
-		answer.ProducerID = marker.ProducerID
-		answer.Topics = make([]kmsg.WriteTxnMarkersResponseMarkerTopic, len(marker.Topics))
-		for t, wanted := range marker.Topics {
-			answer.Topics[t].Topic = wanted.Topic
-			var topic *catalog.Topic
-			err := error(kerr.ClusterAuthorizationFailed)
-			if allowed {
-				topic, err = findTopic(snapshot, wanted.Topic)
-			}
-			answer.Topics[t].Partitions = h.markTopic(ctx, r, marker, topic, err, wanted.Partitions)
-		}
+	for m := range request.Markers { // in order, because two markers may be for the same partition
+		response.Markers[m] = h.markPartitions(ctx, r, snapshot, &request.Markers[m], allowed)
 	}
 	return response, ctx.Err()
 }
 
-// markTopic writes a marker to partitions of one topic, once to each, and answers each mention.
-// refused is why there is no topic.
-func (h *Handlers) markTopic(
-	ctx context.Context, r *protocol.Request, marker *kmsg.WriteTxnMarkersRequestMarker, topic *catalog.Topic, refused error, partitions []int32,
-) []kmsg.WriteTxnMarkersResponseMarkerTopicPartition {
-	rows := make([]kmsg.WriteTxnMarkersResponseMarkerTopicPartition, len(partitions))
-	distinct := once(partitions)
-	errs := make([]error, len(distinct))
-	inParallel(len(distinct), func(i int) {
-		errs[i] = refused
-		if refused == nil {
-			errs[i] = h.asLeader(ctx, r, topic, distinct[i], func(p *storage.Partition) error { return writeMarker(ctx, marker, p) })
+// markPartitions writes a marker once to each of its partitions, and answers each mention.
+func (h *Handlers) markPartitions(
+	ctx context.Context, r *protocol.Request, snapshot *catalog.Snapshot, marker *kmsg.WriteTxnMarkersRequestMarker, allowed bool,
+) kmsg.WriteTxnMarkersResponseMarker {
+	write := func(ctx context.Context, p *storage.Partition) error { return writeMarker(ctx, marker, p) }
+	outcomes := map[partitionName]*error{}
+	var queries []leaderQuery
+	for _, wanted := range marker.Topics {
+		topic, err := findTopic(snapshot, wanted.Topic)
+		if !allowed {
+			err = kerr.ClusterAuthorizationFailed
 		}
-	})
-	codes := make(map[int32]int16, len(distinct))
-	for i, index := range distinct {
-		codes[index] = codeOf(errs[i])
+		for _, index := range wanted.Partitions {
+			name := partitionName{wanted.Topic, index}
+			if outcomes[name] != nil {
+				continue
+			}
+			outcome := new(err)
+			outcomes[name] = outcome
+			if err == nil {
+				queries = append(queries, leaderQuery{topic: topic, index: index, answer: write, reply: func(err error) { *outcome = err }})
+			}
+		}
 	}
-	for i, index := range partitions {
-		rows[i].Partition, rows[i].ErrorCode = index, codes[index]
+	h.asLeader(ctx, r, queries)
+
+	answer := kmsg.WriteTxnMarkersResponseMarker{ProducerID: marker.ProducerID}
+	answer.Topics = make([]kmsg.WriteTxnMarkersResponseMarkerTopic, len(marker.Topics))
+	for t, wanted := range marker.Topics {
+		rows := make([]kmsg.WriteTxnMarkersResponseMarkerTopicPartition, len(wanted.Partitions))
+		for i, index := range wanted.Partitions {
+			rows[i].Partition, rows[i].ErrorCode = index, codeOf(*outcomes[partitionName{wanted.Topic, index}])
+		}
+		answer.Topics[t].Topic, answer.Topics[t].Partitions = wanted.Topic, rows
 	}
-	return rows
+	return answer
 }
 
 func writeMarker(ctx context.Context, marker *kmsg.WriteTxnMarkersRequestMarker, p *storage.Partition) error {

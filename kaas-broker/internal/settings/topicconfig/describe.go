@@ -1,6 +1,7 @@
 package topicconfig
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -16,20 +17,49 @@ import (
 // As in Kafka, a topic key whose default comes from the minutes or hours of a broker key shows that
 // value with source DEFAULT_CONFIG and without synonyms.
 func Describe(broker config.Values, overrides map[string]string, names []string) []configdef.Entry {
+	return NewDescriber(broker).Describe(overrides, names)
+}
+
+// Describer is Describe for many topics: it resolves each of the broker's defaults once. It is not
+// safe for concurrent use. Its entries share memory, and must not be changed.
+type Describer struct {
+	broker   config.Values
+	defaults []configdef.Entry // by the index in allKeys; without a name until it is resolved
+}
+
+// NewDescriber returns a Describer for the topics of a broker with these values.
+func NewDescriber(broker config.Values) *Describer {
+	return &Describer{broker: broker, defaults: make([]configdef.Entry, len(allKeys))}
+}
+
+// Describe is the function Describe for one of the topics.
+func (d *Describer) Describe(overrides map[string]string, names []string) []configdef.Entry {
 	own, _ := parseAll(overrides)
-	r := resolver{broker: broker, own: own}
-	var entries []configdef.Entry
 	names = slices.Sorted(slices.Values(names)) // a client may send very many
-	for _, key := range allKeys {
-		if _, asked := slices.BinarySearch(names, key.Name); !asked && len(names) > 0 {
+	entries := make([]configdef.Entry, 0, min(cmp.Or(len(names), len(allKeys)), len(allKeys)))
+	for i := range allKeys {
+		name := allKeys[i].Name
+		if _, asked := slices.BinarySearch(names, name); !asked && len(names) > 0 {
 			continue
 		}
-		entry := r.entry(key)
-		if len(names) > 0 || entry.Source != configdef.SourceDefault || !isNewer(key.Name) && !strings.HasPrefix(key.Name, "kaas.") {
+		entry := d.entry(i, own)
+		if len(names) > 0 || entry.Source != configdef.SourceDefault || isInKafka37(name) {
 			entries = append(entries, entry)
 		}
 	}
 	return entries
+}
+
+func isInKafka37(name string) bool { return !strings.HasPrefix(name, "kaas.") && !isNewer(name) }
+
+func (d *Describer) entry(index int, own map[string]configdef.Value) configdef.Entry {
+	if _, isSet := own[allKeys[index].Name]; isSet {
+		return resolver{broker: d.broker, own: own}.entry(allKeys[index])
+	}
+	if d.defaults[index].Name == "" {
+		d.defaults[index] = resolver{broker: d.broker}.entry(allKeys[index])
+	}
+	return d.defaults[index]
 }
 
 func (r resolver) entry(key Key) configdef.Entry {
