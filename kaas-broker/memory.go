@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"sync/atomic"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/decompression"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/limits"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/access"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
@@ -25,15 +27,18 @@ const configCopies = 5
 type memory struct {
 	*limits.MemoryBudget
 
-	members *group.Room
+	decompression *decompression.Memory
+	members       *group.Room
 	// These follow the assignment, see Broker.followAssignedMemory.
 	brokers, partitions, slots atomic.Int64
-	users, configs             atomic.Int64      // bytes
-	counted                    *catalog.Snapshot // whose settings are in configs
+	users, configs             atomic.Int64           // bytes
+	counted                    *catalog.Snapshot      // whose settings are in configs
+	assigned                   *assignment.Assignment // whose partitions are counted
 }
 
 func newMemory() *memory {
 	m := &memory{MemoryBudget: limits.NewMemoryBudget(limits.UsableMemory())}
+	m.decompression = decompression.New(m.MemoryBudget)
 	m.members = group.NewChangingRoom(func() int64 { return m.Limit(limits.Members) / memberCopies })
 	m.Track(limits.Members, func() int64 { return m.members.Used() * memberCopies })
 	m.Track(limits.Partitions, func() int64 { return m.partitions.Load() * limits.PartitionMemory })
@@ -89,8 +94,11 @@ func (m *memory) checkPartitions(all int) error {
 
 // followAssignedMemory counts fenced brokers too, so that the limits stay the same during a restart.
 func (b *Broker) followAssignedMemory() {
-	partitions, _ := b.cluster.Assigned()
-	b.memory.partitions.Store(int64(partitions))
+	if current := b.cluster.Assignment(); current != b.memory.assigned {
+		partitions, _ := b.cluster.Assigned()
+		b.memory.assigned = current
+		b.memory.partitions.Store(int64(partitions))
+	}
 	b.memory.countConfigs(b.catalog.Snapshot())
 	b.memory.slots.Store(int64(b.stores.Slots.Count()))
 	b.memory.brokers.Store(int64(len(b.cluster.Assignment().Brokers)))

@@ -110,11 +110,12 @@ func (b *Broker) handlerDeps() api.Deps {
 		ShareSessions:   b.shareSessions,
 		StreamsApps:     b.streamsApps,
 
-		Authorizer: b.acls.Authorizer(),
-		Audit:      b.audit,
-		FetchQuota: b.throttle,
-		Limits:     b.limits,
-		Memory:     b.memory.MemoryBudget,
+		Authorizer:    b.acls.Authorizer(),
+		Audit:         b.audit,
+		FetchQuota:    b.throttle,
+		Limits:        b.limits,
+		Memory:        b.memory.MemoryBudget,
+		Decompression: b.memory.decompression,
 
 		Verifications:  b.counters.Verifications,
 		Reasons:        b.counters.Reasons,

@@ -53,6 +53,7 @@ func (b *Broker) openEngine() error {
 		Logger:            b.log,
 		MeterProvider:     b.options.MeterProvider,
 		DecodeCounters:    b.decodeCounters,
+		Decompress:        b.memory.decompression.Run,
 		IODeadline:        deadline,
 		RetentionInterval: retention,
 		MaxProducers:      b.memory.Producers(),

@@ -202,10 +202,10 @@ func (a *admission) leave(l *listener, address netip.Addr) {
 	a.wakeLocked()
 }
 
-func (a *admission) memoryState() (bytes int64, short time.Time) {
+func (a *admission) lastShortage() time.Time {
 	a.mutex.Lock()
 	defer a.mutex.Unlock()
-	return a.bytes.Load(), a.short
+	return a.short
 }
 
 func (l *listener) connectionBytes() int64 {

@@ -22,10 +22,7 @@ var errShedIdle = fmt.Errorf("%w: a new connection needs its memory", errIdle)
 func (s *Server) shedIdle() {
 	const part = 8
 	open := s.Connections()
-	for _, c := range s.chooseToShed(open-max(open/part, 1), shedIdleTime) {
-		c.because(errShedIdle)
-		c.socket.Close()
-	}
+	s.shedFor(errShedIdle, open-max(open/part, 1), shedIdleTime)
 }
 
 // Connections returns the number of admitted connections that are open.
@@ -38,10 +35,12 @@ func (s *Server) Connections() int {
 // Shed closes connections until at most keep are left, and returns how many it has closed. Those
 // that have been idle longest go first. Their file descriptors are free when it returns. Call Bound
 // first, or new connections take their places.
-func (s *Server) Shed(keep int) int {
-	chosen := s.chooseToShed(max(keep, 0), 0)
+func (s *Server) Shed(keep int) int { return s.shedFor(errShed, keep, 0) }
+
+func (s *Server) shedFor(reason error, keep int, idleFor time.Duration) int {
+	chosen := s.chooseToShed(keep, idleFor)
 	for _, c := range chosen {
-		c.because(errShed)
+		c.because(reason)
 		c.socket.Close()
 	}
 	return len(chosen)

@@ -253,7 +253,7 @@ func TestConnectionsWaitForMemory(t *testing.T) {
 			m.dial(t).offer(frame(metadataRequest(), id))
 		}
 		expectStarted(t, started, 0, 1)
-		if u := server.Usage(); u.ConnectionBytes != memory.Load() || u.ShortOfConnections.IsZero() {
+		if u := server.Usage(); server.ConnectionBytes() != memory.Load() || u.ShortOfConnections.IsZero() {
 			t.Errorf("got %+v, want two connections and a shortage", u)
 		}
 		memory.Add(64 << 10)

@@ -5,8 +5,6 @@ import "time"
 // Usage says how much memory a server's clients take, and what it has lately been short of. A zero
 // time means never.
 type Usage struct {
-	// ConnectionBytes is what all connections count against Config.ConnectionMemory.
-	ConnectionBytes int64
 	// RequestBytes is what unanswered requests count against Limits.TotalInFlightBytes and
 	// Limits.TotalPlainBytes.
 	RequestBytes int64
@@ -30,10 +28,11 @@ func (s *Server) Usage() Usage {
 	if dropped.After(waited) {
 		u.ShortOfRequests = dropped
 	}
-	u.ConnectionBytes, u.ShortOfConnections = s.admission.memoryState()
+	u.ShortOfConnections = s.admission.lastShortage()
 	u.ShortOfCPU, u.BusiestAPI = s.turns.lastDelay()
 	return u
 }
 
-// ConnectionBytes is that field of Usage. It takes no lock, so Config.ConnectionMemory may call it.
+// ConnectionBytes is what all connections count against Config.ConnectionMemory. It takes no lock, so
+// that function may call it.
 func (s *Server) ConnectionBytes() int64 { return s.admission.bytes.Load() }

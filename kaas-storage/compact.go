@@ -179,7 +179,7 @@ func (r *compactionRun) write(ctx context.Context) error {
 		return err
 	}
 	defer r.p.volume.Leave()
-	if err := r.prepare(); err != nil {
+	if err := r.prepare(ctx); err != nil {
 		return err
 	}
 	if err := r.survey(ctx); err != nil {

@@ -117,7 +117,7 @@ func (c compactionCandidate) overdue(lag time.Duration, now time.Time) (bool, er
 
 // prepare creates the plan that decides which records stay, and the filter for the index entries of
 // aborted transactions.
-func (r *compactionRun) prepare() error {
+func (r *compactionRun) prepare(ctx context.Context) error {
 	p := r.p
 	first := r.inputs[0].Base
 	end := r.inputs[len(r.inputs)-1].End.Load()
@@ -140,7 +140,10 @@ func (r *compactionRun) prepare() error {
 	scope := compaction.Scope{
 		FirstDirty: r.firstDirty, End: end, Now: now.UnixMilli(), DeleteRetention: r.config.DeleteRetention,
 		ClockSkew: p.volume.Later(p.engine.options.Clock.Now()).Sub(now),
-		MapBytes:  int(p.engine.compaction.memory.Load()), Limit: batch.DefaultLimit, DecodeCounters: p.engine.options.DecodeCounters,
+		MapBytes:  int(p.engine.compaction.memory.Load()), DecodeCounters: p.engine.options.DecodeCounters,
+		Decompress: func(b batch.Batch, decode func(batch.Limit) bool) error {
+			return p.engine.options.decompress(ctx, b, decode)
+		},
 		Producers: p.compactionProducers(), Levels: p.Config().CompressionLevels,
 	}
 	for _, a := range overlapping {

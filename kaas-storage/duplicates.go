@@ -70,7 +70,11 @@ func (p *Partition) compareWithOriginal(ctx context.Context, retry batch.Batch, 
 		return err
 	}
 	defer leaveDecode()
-	if !p.sameRecords(original, retry) {
+	same, err := p.sameRecords(ctx, original, retry)
+	if err != nil {
+		return err
+	}
+	if !same {
 		return fmt.Errorf("producer %d has used sequence %d before, for other records: %w",
 			retry.ProducerID(), retry.BaseSequence(), ErrOutOfOrderSequence)
 	}
@@ -103,17 +107,26 @@ func (p *Partition) readOriginal(ctx context.Context, at AppendResult) (batch.Ba
 
 // sameRecords compares keys, values and headers, but neither timestamps nor compression. It compares
 // digests, so that only one batch at a time is decompressed.
-func (p *Partition) sameRecords(original, retry batch.Batch) bool {
-	want := p.digestRecords(original)
-	return want != nil && original.Transactional() == retry.Transactional() && bytes.Equal(want, p.digestRecords(retry))
+func (p *Partition) sameRecords(ctx context.Context, original, retry batch.Batch) (bool, error) {
+	var digests [2][]byte
+	for i, b := range []batch.Batch{original, retry} {
+		var unreadable error
+		err := p.engine.options.decompress(ctx, b, func(limit batch.Limit) bool {
+			digests[i], unreadable = p.digestRecords(b, limit)
+			return errors.Is(unreadable, batch.ErrDecompressedSize)
+		})
+		if err != nil || unreadable != nil {
+			return false, err
+		}
+	}
+	return original.Transactional() == retry.Transactional() && bytes.Equal(digests[0], digests[1]), nil
 }
 
-// digestRecords returns nil if the batch cannot be decoded.
-func (p *Partition) digestRecords(b batch.Batch) []byte {
+func (p *Partition) digestRecords(b batch.Batch, limit batch.Limit) ([]byte, error) {
 	digest := recordDigest{Hash: sha256.New()}
-	for record, err := range b.Records(p.engine.options.DecodeCounters, batch.SiteValidation, batch.DefaultLimit) {
+	for record, err := range b.Records(p.engine.options.DecodeCounters, batch.SiteValidation, limit) {
 		if err != nil {
-			return nil
+			return nil, err
 		}
 		digest.addField(record.Key)
 		digest.addField(record.Value)
@@ -123,7 +136,7 @@ func (p *Partition) digestRecords(b batch.Batch) []byte {
 			digest.addField(header.Value)
 		}
 	}
-	return digest.Sum(nil)
+	return digest.Sum(nil), nil
 }
 
 // recordDigest hashes each field with its length, so that no two series of fields have equal input.

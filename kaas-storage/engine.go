@@ -26,7 +26,12 @@ type Options struct {
 	MeterProvider metric.MeterProvider // nil: no metrics
 	// DecodeCounters counts the places that decode records. It may be nil.
 	DecodeCounters *batch.DecodeCounters
-	IODeadline     time.Duration // for one file operation; 0 means 30 s
+	// Decompress shares memory with the program's other work. Searches by time, compaction and the
+	// comparison of retries pass it each compressed batch that they read. It waits for memory, and
+	// calls decode with its amount, again with more if that was exceeded. It returns an error if it
+	// can give less than both the batch and batch.DefaultLimit need. Nil gives that limit at once.
+	Decompress func(ctx context.Context, b batch.Batch, decode func(batch.Limit) (exceeded bool)) error
+	IODeadline time.Duration // for one file operation; 0 means 30 s
 	// RetentionInterval is the time between retention passes. Zero means 5 min, negative means
 	// never.
 	RetentionInterval time.Duration
@@ -108,6 +113,15 @@ func (o Options) withDefaults() Options {
 	}
 	o.Journal = o.Journal.withDefaults()
 	return o
+}
+
+// decompress calls decode with the limit for a batch. See Decompress.
+func (o *Options) decompress(ctx context.Context, b batch.Batch, decode func(batch.Limit) (exceeded bool)) error {
+	if o.Decompress == nil || b.Compression() == batch.None {
+		decode(batch.DefaultLimit)
+		return nil
+	}
+	return o.Decompress(ctx, b, decode)
 }
 
 // journalDeadline bounds a file call on a journal. It is shorter than IODeadline because a direct

@@ -186,29 +186,42 @@ func (p *Partition) searchBatch(ctx context.Context, s *segment.Segment, file vf
 	if err != nil {
 		return noRecord, s.WrapError("read log", err)
 	}
-	found, err := p.searchRecords(b, ms, limit)
-	if err != nil {
-		return noRecord, s.Corrupt(position, err.Error())
+	found, damage, err := p.decodeAndSearch(ctx, b, ms, limit)
+	if damage != nil {
+		return noRecord, s.Corrupt(position, damage.Error())
 	}
-	return found, nil
+	return found, err
+}
+
+// decodeAndSearch is searchRecords with memory from Options.Decompress, whose error is err. A batch
+// that cannot be decoded is damage only if its checksum is wrong. Otherwise it is stored as its
+// producer sent it.
+func (p *Partition) decodeAndSearch(ctx context.Context, b batch.Batch, ms, limit int64) (found TimestampOffset, damage, err error) {
+	err = p.engine.options.decompress(ctx, b, func(size batch.Limit) bool {
+		found, damage = p.searchRecords(b, size, ms, limit)
+		return errors.Is(damage, batch.ErrDecompressedSize)
+	})
+	if err != nil {
+		return noRecord, nil, err
+	}
+	if damage != nil && !b.ValidCRC() {
+		return noRecord, damage, nil
+	}
+	return found, nil, nil
 }
 
 // searchRecords returns the batch's first record whose timestamp is ms or later, from the log start
 // to below limit. If the batch cannot be decoded or has no such record, the result stands for the
-// whole batch, as OffsetForTimestamp describes. Only a wrong checksum is an error.
-func (p *Partition) searchRecords(b batch.Batch, ms, limit int64) (TimestampOffset, error) {
+// whole batch, as OffsetForTimestamp describes. The error says why it cannot be decoded.
+func (p *Partition) searchRecords(b batch.Batch, size batch.Limit, ms, limit int64) (TimestampOffset, error) {
 	start := p.logStart.Load()
 	if b.Control() {
 		return noRecord, nil
 	}
 	whole := TimestampOffset{Offset: max(b.BaseOffset(), start), Timestamp: b.MaxTimestamp(), LeaderEpoch: Epoch(b.LeaderEpoch())}
-	for record, err := range b.Records(p.engine.options.DecodeCounters, batch.SiteTimestampLookup, batch.DefaultLimit) {
-		switch {
-		case err == nil:
-		case b.ValidCRC(): // undecodable, but stored as the producer sent it
-			return whole, nil
-		default:
-			return noRecord, err
+	for record, err := range b.Records(p.engine.options.DecodeCounters, batch.SiteTimestampLookup, size) {
+		if err != nil {
+			return whole, err
 		}
 		offset := b.BaseOffset() + int64(record.OffsetDelta)
 		timestamp := b.BaseTimestamp() + record.TimestampDelta

@@ -260,8 +260,9 @@ func (r *remoteReader) firstSince(ctx context.Context, v manifest.TierView, ms, 
 			return err
 		}
 		defer leave()
-		found, err = r.p.searchRecords(b, ms, limit)
-		return err
+		var damage error
+		found, damage, err = r.p.decodeAndSearch(ctx, b, ms, limit)
+		return errors.Join(damage, err)
 	}
 	for s, err := range r.segmentsSince(ctx, v, ms) {
 		var blocks []object.Block

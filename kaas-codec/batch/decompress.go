@@ -19,6 +19,7 @@ const minBuffer = 512
 // memory stays in proportion to the limit whatever size the input declares. Bytes that the codec
 // cannot read are [ErrMalformed].
 func decompress(dst, src []byte, codec Compression, limit Limit) ([]byte, error) {
+	dst = reserve(dst, src, codec, limit.bytes())
 	switch codec {
 	case None:
 		return src, nil
@@ -39,6 +40,7 @@ func decompress(dst, src []byte, codec Compression, limit Limit) ([]byte, error)
 // other consumers, so it also refuses each stream that Kafka's Java client or librdkafka cannot read,
 // or reads differently. Stored batches go to decompress, because they must stay readable.
 func decompressPortable(dst, src []byte, codec Compression, limit Limit) ([]byte, error) {
+	dst = reserve(dst, src, codec, limit.bytes())
 	switch codec {
 	case Gzip:
 		// librdkafka reads only the first member, and skips the records of the others in silence.

@@ -22,11 +22,12 @@ func DownConvert(batches []byte, magic int8, t *DecodeCounters) ([]byte, error) 
 // below, as when compaction has removed the last ones. It could not tell the client of that gap, so
 // the client would fetch it forever.
 func DownConvertFrom(batches []byte, magic int8, from int64, t *DecodeCounters) ([]byte, error) {
-	return Levels{}.DownConvertFrom(batches, magic, from, t)
+	return Levels{}.DownConvertFrom(batches, magic, from, t, DefaultLimit)
 }
 
-// DownConvertFrom is the function [DownConvertFrom] with these compression levels.
-func (l Levels) DownConvertFrom(batches []byte, magic int8, from int64, t *DecodeCounters) ([]byte, error) {
+// DownConvertFrom is the function [DownConvertFrom] with these compression levels, and a limit for
+// each batch.
+func (l Levels) DownConvertFrom(batches []byte, magic int8, from int64, t *DecodeCounters, limit Limit) ([]byte, error) {
 	if magic != 0 && magic != 1 {
 		return nil, fmt.Errorf("convert to magic %d: %w", magic, ErrUnsupportedFormat)
 	}
@@ -40,20 +41,20 @@ func (l Levels) DownConvertFrom(batches []byte, magic int8, from int64, t *Decod
 		if batch.Control() || batch.Count() == 0 {
 			continue
 		}
-		if out, err = l.appendDownConverted(out, batch, magic, from, t); err != nil {
+		if out, err = l.appendDownConverted(out, batch, magic, from, t, limit); err != nil {
 			return nil, fmt.Errorf("convert batch at offset %d to magic %d: %w", batch.BaseOffset(), magic, err)
 		}
 	}
 	return out, nil
 }
 
-func (l Levels) appendDownConverted(dst []byte, batch Batch, magic int8, from int64, t *DecodeCounters) ([]byte, error) {
+func (l Levels) appendDownConverted(dst []byte, batch Batch, magic int8, from int64, t *DecodeCounters, limit Limit) ([]byte, error) {
 	codec := batch.Compression()
 	if codec > Lz4 {
 		return nil, fmt.Errorf("compression %v: %w", codec, ErrUnsupportedCompression)
 	}
 	t.Decoded(SiteDownConvert)
-	walker, err := batch.walk(DefaultLimit)
+	walker, err := batch.walk(limit)
 	if err != nil {
 		return nil, err
 	}

@@ -50,7 +50,7 @@ func TestLevelsTakeEffect(t *testing.T) {
 			return build(codec).WithRemainder(nil, remainder, nil, batch.SiteCompaction)
 		},
 		"down-conversion": func(codec batch.Compression, levels batch.Levels) ([]byte, error) {
-			return levels.DownConvertFrom(build(codec), 1, 0, nil)
+			return levels.DownConvertFrom(build(codec), 1, 0, nil, batch.DefaultLimit)
 		},
 	}
 	weak, strong := batch.Levels{Gzip: 1, Lz4: 9, Zstd: -5}, batch.Levels{Gzip: 9, Lz4: 17, Zstd: 22}

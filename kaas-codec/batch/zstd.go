@@ -45,59 +45,65 @@ func decompressZstd(dst, src []byte, limit int) ([]byte, error) {
 
 // decompressPortableZstd refuses frames that libzstd cannot read.
 func decompressPortableZstd(dst, src []byte, limit int) ([]byte, error) {
-	for rest := src; len(rest) > 0; {
-		size, ok := zstdFrameSize(rest)
-		if !ok {
-			return nil, malformedStream(Zstd, "a frame is cut short, needs a dictionary, or has an invalid block")
-		}
-		rest = rest[size:]
+	if _, ok := zstdSize(src); !ok {
+		return nil, malformedStream(Zstd, "a frame is cut short, needs a dictionary, or has an invalid block")
 	}
 	return decompressZstd(dst, src, limit)
 }
 
-// zstdFrameSize follows the blocks of the first frame to its end (RFC 8878). No block may be larger
+// zstdFrame has the sizes of a frame: its own, and the most that its content can have.
+type zstdFrame struct{ size, content int }
+
+// measureZstdFrame follows the blocks of the first frame to its end (RFC 8878). No block may be larger
 // than the window, which in a single segment is the content. Go's decoder allows 1 KiB in any case.
-func zstdFrameSize(b []byte) (size int, ok bool) {
+func measureZstdFrame(b []byte) (frame zstdFrame, ok bool) {
 	const (
 		blockHeaderSize, checksumSize = 3, 4
 		repeatedByte, compressed      = 1, 2
+		largestBlock                  = 128 << 10
 	)
 	var header zstd.Header
 	if header.Decode(b) != nil || header.DictionaryID != 0 {
-		return 0, false
+		return frame, false
 	}
-	size = header.HeaderSize
+	frame.size = header.HeaderSize
 	if header.Skippable {
-		return size + int(header.SkippableSize), int64(header.SkippableSize) <= int64(len(b)-size)
+		return zstdFrame{size: frame.size + int(header.SkippableSize)}, int64(header.SkippableSize) <= int64(len(b)-frame.size)
 	}
 	window := header.WindowSize
 	if header.SingleSegment {
 		window = header.FrameContentSize
 	}
 	for last := false; !last; {
-		if size+blockHeaderSize > len(b) {
-			return 0, false
+		if frame.size+blockHeaderSize > len(b) {
+			return frame, false
 		}
-		block := int(b[size]) | int(b[size+1])<<8 | int(b[size+2])<<16
+		at := b[frame.size:]
+		block := int(at[0]) | int(at[1])<<8 | int(at[2])<<16
 		last = block&1 != 0
-		blockSize := block >> 3
-		if uint64(blockSize) > window {
-			return 0, false
+		stored, content := block>>3, block>>3
+		if uint64(stored) > window {
+			return frame, false
 		}
 		switch block >> 1 & 3 {
 		case repeatedByte:
-			blockSize = 1
+			stored = 1
 		case compressed:
-			if hasTooFewZstdLiterals(b[size+blockHeaderSize:]) {
-				return 0, false
+			if hasTooFewZstdLiterals(at[blockHeaderSize:]) {
+				return frame, false
 			}
+			content = largestBlock
 		}
-		size += blockHeaderSize + blockSize
+		frame.size += blockHeaderSize + stored
+		frame.content += content
 	}
 	if header.HasCheckSum {
-		size += checksumSize
+		frame.size += checksumSize
 	}
-	return size, size <= len(b)
+	if header.HasFCS {
+		frame.content = int(min(header.FrameContentSize, uint64(frame.content)))
+	}
+	return frame, frame.size <= len(b)
 }
 
 // hasTooFewZstdLiterals reports whether a compressed block has fewer than six literals in four Huffman

@@ -15,7 +15,7 @@ import (
 // partition up and the log grows for ever; neither the other keys nor the disk have done anything
 // to deserve it, and what cannot be read must not be thrown away). [Stats] counts it.
 //
-// The error is [ErrOrder], which ends the compaction.
+// The error is [ErrOrder] or that of Scope.Decompress, and ends the compaction.
 func (p *Plan) Filter(b batch.Batch, dst []byte) (Result, error) {
 	if err := p.filtered.follow(b); err != nil {
 		return Result{}, err
@@ -23,6 +23,9 @@ func (p *Plan) Filter(b batch.Batch, dst []byte) (Result, error) {
 	p.stats.BatchesRead++
 	p.stats.BytesRead += int64(len(b))
 	result := p.decide(b, dst)
+	if p.failed != nil {
+		return Result{}, p.failed
+	}
 	if result.Fate != Dropped {
 		p.stats.BatchesKept++
 		p.stats.BytesKept += int64(len(result.Batch))

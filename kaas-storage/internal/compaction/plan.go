@@ -1,6 +1,7 @@
 package compaction
 
 import (
+	"errors"
 	"fmt"
 	"math"
 
@@ -19,6 +20,7 @@ type Plan struct {
 	stays              []bool // of the records of one batch
 	records            []byte // those that stay, encoded
 	stats              Stats
+	failed             error // of Scope.Decompress
 }
 
 // pass is what one walk over the log remembers.
@@ -59,8 +61,18 @@ func (w *pass) follow(b batch.Batch) error {
 }
 
 // read places the plan's reader before the first record of a batch.
-func (p *Plan) read(b batch.Batch) error {
-	return p.reader.Reset(b, p.scope.DecodeCounters, batch.SiteCompaction, p.scope.Limit)
+func (p *Plan) read(b batch.Batch) (unreadable error) {
+	decode := func(limit batch.Limit) bool {
+		unreadable = p.reader.Reset(b, p.scope.DecodeCounters, batch.SiteCompaction, limit)
+		return errors.Is(unreadable, batch.ErrDecompressedSize)
+	}
+	if p.scope.Decompress == nil {
+		decode(p.scope.Limit)
+	} else if err := p.scope.Decompress(b, decode); err != nil {
+		p.failed = err
+		return err
+	}
+	return unreadable
 }
 
 // inOrder refuses records that are not where a batch may have them. Who only looks at headers, as

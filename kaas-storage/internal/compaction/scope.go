@@ -37,6 +37,9 @@ type Scope struct {
 	MapBytes int
 	// Limit bounds the records of one batch, uncompressed. A batch above it counts as unreadable.
 	Limit batch.Limit
+	// Decompress gives a batch its limit instead, as storage.Options.Decompress does. It may be nil.
+	// Its error ends the compaction: to skip a readable batch could revive a deleted key.
+	Decompress func(b batch.Batch, decode func(batch.Limit) (exceeded bool)) error
 	// DecodeCounters counts decodes and encodes at [batch.SiteCompaction]; nil counts nothing.
 	DecodeCounters *batch.DecodeCounters
 }

@@ -11,7 +11,7 @@ import "github.com/kaas-rs/kaas/kaas-codec/batch"
 // A batch that cannot be read (its CRC, codec or records are wrong, or it is above the limit) is
 // skipped: its keys are not remembered, so nothing goes on its account.
 //
-// The error is [ErrOrder], which ends the compaction.
+// The error is [ErrOrder] or that of Scope.Decompress, and ends the compaction.
 func (p *Plan) Survey(b batch.Batch) (full bool, err error) {
 	if p.full {
 		return true, nil
@@ -23,7 +23,7 @@ func (p *Plan) Survey(b batch.Batch) (full bool, err error) {
 		return false, nil
 	}
 	if !p.readable(b) {
-		return false, nil
+		return false, p.failed
 	}
 	p.remember(b)
 	return p.full, nil

@@ -116,8 +116,8 @@ func (b *MemoryBudget) Requests() int64 { return b.part(requestsPart) }
 // Decompression is the memory of batches while they are decompressed: for those of a usual size, and
 // for the others.
 func (b *MemoryBudget) Decompression() (usual, large int64) {
-	// A decompressor's buffers grow by copying, to several times its result. A small broker has too
-	// little spare memory for that.
+	// Each large batch gets a new buffer, and leaves it as garbage. A small broker has too little spare
+	// memory for that.
 	const smallBroker, leastPart = 96 << 20, 1.0 / 16
 	large = max(int64((b.usable-smallBroker)*decompressionPart), b.part(leastPart))
 	return b.part(usualDecompressionPart), large

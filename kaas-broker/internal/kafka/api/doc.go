@@ -9,7 +9,7 @@
 // Who the brokers are, and who leads what, comes from a [Cluster] alone. error_codes.go turns the
 // Go errors of other packages into Kafka error codes; a handler chooses the code for a request that
 // it refuses itself. The package keeps no topics, no partitions and no files; it has the fetch
-// sessions and bounds how many records are decompressed at a time.
+// sessions.
 //
 // Life cycle: New, then any number of requests. Handlers are safe for concurrent use and have
 // nothing to close. Only a measurement of stored sizes (stored_size.go) may outlive its

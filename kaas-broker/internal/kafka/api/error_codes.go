@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kaas-rs/kaas/kaas-auth/scram"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/decompression"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/fetchsession"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/sharesession"
@@ -103,6 +104,7 @@ var codes = [...]struct {
 	{assignment.ErrEnded, kerr.KafkaStorageError},
 	{catalog.ErrInvalidName, kerr.InvalidTopicException},
 	{catalog.ErrReservedName, kerr.TopicAuthorizationFailed},
+	{decompression.ErrTooLarge, kerr.KafkaStorageError},
 	// what producers send
 	{batch.ErrCorrupt, kerr.CorruptMessage},
 	{batch.ErrTooLarge, kerr.MessageTooLarge},

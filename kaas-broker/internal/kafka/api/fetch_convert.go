@@ -46,7 +46,8 @@ func (c *fetchCall) readConverted(ctx context.Context, row *fetchRow, wanted *fe
 // A truncated first batch is returned unchanged: its first fields have the same layout in all
 // formats, so the client sees a message that exceeds its limit, and raises the limit.
 func (c *fetchCall) convertDown(ctx context.Context, levels batch.Levels, data []byte, magic int8, from int64) (converted []byte, next int64, err error) {
-	whole, compressed := 0, false
+	whole := 0
+	var largest batch.Batch // of the compressed ones, after decompression
 	for rest := data; len(rest) > 0; {
 		b, after, err := batch.Next(rest)
 		if errors.Is(err, batch.ErrTruncated) && whole > 0 {
@@ -61,17 +62,21 @@ func (c *fetchCall) convertDown(ctx context.Context, levels batch.Levels, data [
 		if b.Compression() == batch.Zstd && whole > 0 {
 			break // what comes before it can be read
 		}
-		next, compressed = b.LastOffset()+1, compressed || b.Compression() != batch.None
+		if b.Compression() != batch.None && (largest == nil || b.ExpectedSize() > largest.ExpectedSize()) {
+			largest = b
+		}
+		next = b.LastOffset() + 1
 		whole, rest = whole+len(b), after
 	}
-	if compressed {
-		large := c.handlers.decodes.large
-		if err := large.acquire(ctx); err != nil {
-			return nil, 0, err
-		}
-		defer large.release()
+	convert := func(limit batch.Limit) bool {
+		converted, err = levels.DownConvertFrom(data[:whole], magic, from, c.handlers.DecodeCounters, limit)
+		return errors.Is(err, batch.ErrDecompressedSize)
 	}
-	converted, err = levels.DownConvertFrom(data[:whole], magic, from, c.handlers.DecodeCounters)
+	if largest == nil {
+		convert(batch.DefaultLimit)
+	} else if err := c.handlers.Decompression.Run(ctx, largest, convert); err != nil {
+		return nil, 0, err
+	}
 	return converted, next, err
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/decompression"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/limits"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/loglevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/traffic"
@@ -141,8 +142,10 @@ type Deps struct {
 	FetchQuota FetchQuota
 	// Limits refuses the records of teams that have reached their byte limit; nil: no limits.
 	Limits *usage.Limits
-	// Memory limits fetch sessions and decompression; nil: as for a memory of unknown size.
+	// Memory limits fetch sessions; nil: as for a memory of unknown size.
 	Memory *limits.MemoryBudget
+	// Decompression is shared with the log engine; nil: the handlers have Memory's part alone.
+	Decompression *decompression.Memory
 	// Levels are those of this process's loggers; nil: no logger follows them.
 	Levels *loglevel.Levels
 	// DecodeCounters counts where records are decoded; nil counts nothing.
@@ -178,7 +181,6 @@ type Handlers struct {
 
 	workDir  string // that relative paths of volumes begin at
 	sessions *fetchsession.Cache
-	decodes  decompression
 	timers   timers
 	surveys  surveys
 	latest   atomic.Pointer[policyValues]
@@ -226,6 +228,9 @@ func New(d Deps) *Handlers {
 	if d.Memory == nil {
 		d.Memory = limits.NewMemoryBudget(0)
 	}
+	if d.Decompression == nil {
+		d.Decompression = decompression.New(d.Memory)
+	}
 	sessions := fetchsession.New(d.Config.Fetch.SessionSlots, func() int64 { return d.Memory.Limit(limits.FetchSessions) })
 	d.Memory.Track(limits.FetchSessions, sessions.Bytes)
 	workDir, _ := os.Getwd() // without one, a relative path is reported as it is
@@ -233,7 +238,6 @@ func New(d Deps) *Handlers {
 		Deps:     d,
 		workDir:  workDir,
 		sessions: sessions,
-		decodes:  newDecompression(d.Memory),
 
 		streamsEnabled: d.Config.Values.StreamsGroups().Enabled,
 	}

@@ -252,7 +252,7 @@ func (c *produceCall) appendAll(ctx context.Context) {
 func (c *produceCall) appendOne(ctx context.Context, pending *pendingAppend) (storage.Ticket, error) {
 	c.noteBatch(pending)
 	rules := pending.topic.Effective.Rules(c.request.Version, c.handlers.Now())
-	valid, err := c.handlers.decodes.validate(ctx, pending.sent.Records, rules, c.handlers.DecodeCounters)
+	valid, err := c.handlers.Decompression.Validate(ctx, pending.sent.Records, rules, c.handlers.DecodeCounters)
 	if err != nil {
 		return storage.Ticket{}, err
 	}

@@ -32,7 +32,7 @@ func (h *Handlers) Append(ctx context.Context, to peer.Key, records batch.Batch)
 	rules := topic.Effective.Rules(math.MaxInt16, h.Now())
 	rules.MaxBefore = math.MaxInt64
 	rules.MaxAfter = math.MaxInt64
-	valid, err := h.decodes.validate(ctx, records, rules, h.DecodeCounters)
+	valid, err := h.Decompression.Validate(ctx, records, rules, h.DecodeCounters)
 	if _, rejected := errors.AsType[*batch.RejectedError](err); rejected {
 		return fmt.Errorf("%w: %w", peer.ErrInvalidRecords, err)
 	} else if err != nil {
