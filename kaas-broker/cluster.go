@@ -37,7 +37,7 @@ func (b *Broker) openCluster(ctx context.Context) (err error) {
 		return err
 	}
 	b.policies.Follow(b.settings.WarnOfIgnored(b.log))
-	b.startJournal(ctx)
+	b.startJournal()
 	return nil
 }
 

@@ -73,12 +73,10 @@ func (b *Broker) openEngine() error {
 }
 
 // startJournal precedes the first takeover. In memory a journal would save nothing.
-func (b *Broker) startJournal(ctx context.Context) {
+func (b *Broker) startJournal() {
 	if !b.config.Storage.DisableJournal && b.config.Mode != config.ModeDev {
 		b.engine.EnableJournal(b.cluster.JournalOwner())
 	}
-	// So that the first takeovers on a new volume bind. The controller repeats this, and logs errors.
-	_ = b.stores.Journals(b.engine).Allow(ctx)
 }
 
 // cacheSizes are the configured ones, as far as the memory limit allows.

@@ -82,9 +82,8 @@ type journals struct {
 	takeovers map[chan struct{}]struct{} // under way; each channel is closed at the end
 }
 
-// EnableJournal lets the partitions that have a TakeOptions.Path share a journal, on the volumes
-// that allow it; see Volume.AllowJournals. owner, of at most 64 letters, digits and hyphens,
-// identifies this process to SweepJournals.
+// EnableJournal lets the partitions that have a TakeOptions.Path share a journal on each volume.
+// owner, of at most 64 letters, digits and hyphens, identifies this process to SweepJournals.
 //
 // A partition is bound to a journal while its manifest names it. Its commits may then sync that
 // journal and check the journal's claim, instead of its own segment and claim. Each later takeover

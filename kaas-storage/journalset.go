@@ -31,10 +31,7 @@ const (
 	quarantine = time.Minute
 )
 
-var (
-	errJournalDisabled    = errors.New("journal is disabled")
-	errJournalsNotAllowed = errors.New("the volume's identity file does not allow journals")
-)
+var errJournalDisabled = errors.New("journal is disabled")
 
 // journalSet is the engine's own journals in one directory of a volume: the open one that
 // partitions bind to, and closed ones until they are retired. A journal goes through three states:
@@ -165,11 +162,8 @@ func (h *journalSet) createAndRun(owner string, created chan struct{}) {
 }
 
 func (h *journalSet) create(owner string) (*ownJournal, error) {
-	switch allowed, err := h.Volume.JournalsAllowed(); {
-	case err != nil:
+	if err := h.Volume.UpgradeIdentity(); err != nil {
 		return nil, err
-	case !allowed:
-		return nil, errJournalsNotAllowed
 	}
 	root, err := h.Volume.OpenDir(h.Root)
 	if err != nil {

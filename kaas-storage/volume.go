@@ -11,9 +11,8 @@ import (
 
 // Volume is the public face of package internal/volume. Its methods have four subjects:
 //
-//   - Identity. The identity file names the cluster and the volume, and says whether
-//     journals are allowed. It tells the volume from an empty mount point or another cluster's
-//     volume.
+//   - Identity. The identity file names the cluster and the volume. It tells the volume from an
+//     empty mount point or another cluster's volume.
 //   - Space. A volume is full when it refuses appends. Its reserve is a file that only occupies
 //     space, and is released so that claims and manifests can still be written then.
 //   - Time. The file system's clock is one that all brokers share.
@@ -126,17 +125,6 @@ func (v *Volume) Later(now time.Time) time.Time { return v.state().Later(now) }
 // Earlier returns the earlier of now and the file system's time. Use it to decide what has expired,
 // in case this machine's clock is ahead.
 func (v *Volume) Earlier(now time.Time) time.Time { return v.state().Earlier(now) }
-
-// AllowJournals allows or forbids journals on the volume. To allow them, it writes the identity
-// file in version 2, which releases without the journal refuse to open. Such a release would remove
-// a partition's claim without fencing its journal, and would miss the records that only the journal
-// has. So return to version 1, with allow false, only when no manifest on the volume names a
-// journal; see logtool.BoundJournal.
-func (v *Volume) AllowJournals(allow bool) error { return v.state().AllowJournals(allow) }
-
-// JournalsAllowed reads the volume's identity file. An engine creates a journal only if the result
-// is true.
-func (v *Volume) JournalsAllowed() (bool, error) { return v.state().JournalsAllowed() }
 
 // FencingError returns the last proof that the volume does not fence, an error that matches
 // ErrNotFencing, or nil. It makes no file call. While there is such an error, and unless

@@ -18,11 +18,8 @@ import (
 const (
 	files       = epochfile.Kind("assignment")
 	policyFiles = epochfile.Kind("users")
-	// An assignment has mirrorsVersion only while it has mirror topics, which older releases would
-	// take for ordinary ones.
-	firstVersion   = 1
-	mirrorsVersion = 2
-	formatVersion  = mirrorsVersion
+	// formatVersion is the version that is written. Version 1 only lacks mirror topics.
+	formatVersion = 2
 	fileLimit      = 1 << 30
 
 	rebuildAdvice = "the records are still there: stop all brokers, and run kaas repair-volumes --rebuild-assignment"
@@ -116,11 +113,7 @@ func (a *Assignment) Encode() ([]byte, error) { return new(encoder).encode(a) }
 type encoder struct{ lines map[*Topic][]byte }
 
 func (e *encoder) encode(a *Assignment) ([]byte, error) {
-	version := firstVersion
-	if slices.ContainsFunc(a.sorted, func(t *Topic) bool { return t.Mirror != Mirror{} }) {
-		version = mirrorsVersion
-	}
-	start, err := json.Marshal(head{version, a.Version, a.Controller, a.Policy, a.Brokers, a.Slots, true})
+	start, err := json.Marshal(head{formatVersion, a.Version, a.Controller, a.Policy, a.Brokers, a.Slots, true})
 	if err != nil {
 		return nil, err
 	}

@@ -42,24 +42,18 @@ func TestLostAssignmentIsNotReplacedByAnOlderOrEmptyOne(t *testing.T) {
 	}
 }
 
-func TestVersionFollowsMirrorTopics(t *testing.T) {
+func TestFileHasMirrorTopicsAndTheNewestVersion(t *testing.T) {
 	files, row := vfs.NewMem(0), topic("orders", 1)
 	store, dir := open(t, files, assignment.Options{Epoch: 1}), root(t, files)
-	for _, step := range []struct {
-		mirror assignment.Mirror
-		prefix string
-	}{
-		{assignment.Mirror{Name: "old", State: assignment.Following, SourceID: [16]byte{7}}, `{"version":2,`},
-		{assignment.Mirror{}, `{"version":1,`},
-	} {
+	for _, mirror := range []assignment.Mirror{{Name: "old", State: assignment.Following, SourceID: [16]byte{7}}, {}} {
 		row = row.Clone()
-		row.Mirror = step.mirror
+		row.Mirror = mirror
 		_, err := store.Change(t.Context(), func(d *assignment.Draft) error { d.Put(row); return nil })
 		must.Succeed(t, err)
 		data, err := vfs.ReadFile(dir, "assignment.00000001.json", 1<<20)
 		must.Succeed(t, err)
-		if read, err := assignment.Read(dir); err != nil || read.Topics()[0].Mirror != step.mirror || !bytes.HasPrefix(data, []byte(step.prefix)) {
-			t.Errorf("with %+v: %s, %v", step.mirror, data, err)
+		if read, err := assignment.Read(dir); err != nil || read.Topics()[0].Mirror != mirror || !bytes.HasPrefix(data, []byte(`{"version":2,`)) {
+			t.Errorf("with %+v: %s, %v", mirror, data, err)
 		}
 	}
 }

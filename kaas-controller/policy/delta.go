@@ -78,7 +78,7 @@ func restOf(p *Policy) content {
 	rest.Declared = nil
 	rest.Rules = nil
 	rest.Quotas = nil
-	return content{p.format(), *rest.Clone()} // so that nil and empty maps are equal
+	return content{formatVersion, *rest.Clone()} // so that nil and empty maps are equal
 }
 
 func (d delta) changes(base *Policy) bool {

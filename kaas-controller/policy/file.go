@@ -14,12 +14,8 @@ import (
 
 const (
 	files = epochfile.Kind("users")
-	// A policy has a later version only while it has group settings or mirrors, which older releases
-	// would drop.
-	firstVersion   = 1
-	groupsVersion  = 2
-	mirrorsVersion = 3
-	formatVersion  = mirrorsVersion
+	// formatVersion is the version that is written. Versions 1 and 2 only lack group settings and mirrors.
+	formatVersion = 3
 	// MaxSize bounds an encoded policy, in bytes: about 400,000 rules. Each broker gets all of it in
 	// one message when it joins, and has it in memory.
 	MaxSize = 64 << 20
@@ -63,7 +59,7 @@ func ReadAtLeast(dir vfs.Dir, known assignment.Version) (*Policy, error) {
 // Encode returns the policy as it is stored and sent to brokers. It fails with ErrTooLarge, or if
 // JSON cannot represent a value.
 func (p *Policy) Encode() ([]byte, error) {
-	data, err := json.Marshal(content{p.format(), *p})
+	data, err := json.Marshal(content{formatVersion, *p})
 	if err != nil {
 		return nil, fmt.Errorf("encode the file of users and ACLs: %w", err)
 	}
@@ -72,16 +68,6 @@ func (p *Policy) Encode() ([]byte, error) {
 		return nil, ErrTooLarge
 	}
 	return append(data, '\n'), nil
-}
-
-func (p *Policy) format() int {
-	switch {
-	case len(p.Mirrors) > 0:
-		return mirrorsVersion
-	case len(p.Groups) > 0:
-		return groupsVersion
-	}
-	return firstVersion
 }
 
 func (c *content) checkFormat() error {

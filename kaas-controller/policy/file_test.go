@@ -11,22 +11,24 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Older releases read only version 1. They would drop group settings when they write the policy.
-func TestVersionFollowsGroupSettings(t *testing.T) {
+func TestFileHasGroupSettingsAndMirrors(t *testing.T) {
 	p := policy.New().Clone()
 	p.Groups["g"] = map[string]string{"consumer.session.timeout.ms": "50000"}
-	cleared := p.Clone()
-	clear(cleared.Groups)
+	p.Mirrors["old"] = policy.Mirror{Promoted: []string{"orders"}}
+	p.Clone().Mirrors["old"].Promoted[0] = "changed in the clone"
 
 	data, err := p.Encode()
-	if err != nil || !bytes.HasPrefix(data, []byte(`{"version":2,`)) {
-		t.Fatalf("with group settings: %s, %v", data, err)
+	must.Succeed(t, err)
+	read, err := policy.Decode(data)
+	must.Succeed(t, err)
+	if read.Groups["g"]["consumer.session.timeout.ms"] != "50000" || read.Mirrors["old"].Promoted[0] != "orders" {
+		t.Errorf("read %+v", read)
 	}
-	if read, err := policy.Decode(data); err != nil || read.Groups["g"]["consumer.session.timeout.ms"] != "50000" {
-		t.Errorf("read %+v, %v", read, err)
-	}
-	if data, err = cleared.Encode(); err != nil || !bytes.HasPrefix(data, []byte(`{"version":1,`)) || bytes.Contains(data, []byte("groups")) {
-		t.Errorf("without: %s, %v", data, err)
+}
+
+func TestEmptyPolicyHasTheNewestVersion(t *testing.T) {
+	if data, err := policy.New().Encode(); err != nil || !bytes.HasPrefix(data, []byte(`{"version":3,`)) {
+		t.Errorf("got %s, %v", data, err)
 	}
 }
 
@@ -53,21 +55,4 @@ func TestLostPolicyIsNotReplacedByAnOlderOne(t *testing.T) {
 	l, err := policy.Open(dir, next)
 	must.Succeed(t, err)
 	l.Close()
-}
-
-func TestVersionFollowsMirrors(t *testing.T) {
-	p := policy.New().Clone()
-	p.Mirrors["old"] = policy.Mirror{Promoted: []string{"orders"}}
-	cleared := p.Clone()
-	cleared.Mirrors["old"].Promoted[0] = "changed in the clone"
-	clear(cleared.Mirrors)
-
-	data, err := p.Encode()
-	must.Succeed(t, err)
-	if read, err := policy.Decode(data); err != nil || !bytes.HasPrefix(data, []byte(`{"version":3,`)) || read.Mirrors["old"].Promoted[0] != "orders" {
-		t.Errorf("with a mirror: %s, %v", data, err)
-	}
-	if data, err = cleared.Encode(); err != nil || !bytes.HasPrefix(data, []byte(`{"version":1,`)) || bytes.Contains(data, []byte("mirrors")) {
-		t.Errorf("without: %s, %v", data, err)
-	}
 }

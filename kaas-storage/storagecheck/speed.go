@@ -173,9 +173,6 @@ func (t *speedTest) lead(s side, name string) (l *leader, err error) {
 	// The steps before have judged the volume's safety.
 	l.volume, err = storage.OpenVolume(l.disk, storage.VolumeOptions{ClusterID: speedDir, ID: speedDir, MinFree: t.minFree, AllowUnsafe: true})
 	if err == nil {
-		err = l.volume.AllowJournals(true)
-	}
-	if err == nil {
 		l.engine, err = storage.NewEngine(storage.Options{
 			RetentionInterval: -1, CheckpointAfter: 2 * time.Minute, CheckpointEarly: true, MaxOpenPartitions: failoverPartitions,
 		})

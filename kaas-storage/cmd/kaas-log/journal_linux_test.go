@@ -21,7 +21,6 @@ func journalingEngine(t *testing.T, root string) (*storage.Engine, *storage.Volu
 	t.Helper()
 	volume, err := storage.OpenVolume(openDisk(t, root), storage.VolumeOptions{ClusterID: "c", ID: "v"})
 	must.Succeed(t, err)
-	must.Succeed(t, volume.AllowJournals(true))
 	engine, err := storage.NewEngine(storage.Options{IdleAfter: 1 << 62, Journal: storage.JournalOptions{Always: true, FileBytes: 1}})
 	must.Succeed(t, err)
 	engine.EnableJournal("3-17")

@@ -48,7 +48,6 @@ func newBufferingBroker(t *testing.T, fs *faultfs.Crash, journaled bool, buffer 
 	var err error
 	b.volume, err = storage.OpenVolume(fs, storage.VolumeOptions{ClusterID: "c", ID: "v"})
 	must.Succeed(t, err)
-	must.Succeed(t, b.volume.AllowJournals(true))
 	b.engine, err = storage.NewEngine(storage.Options{
 		Logger: zerolog.New(zerolog.SyncWriter(&b.log)), RetentionInterval: -1, CompactionInterval: -1,
 		Journal: storage.JournalOptions{Always: true, FileBytes: 10 << 10, MaxGroupBytes: 2 << 10, BufferBytes: buffer},

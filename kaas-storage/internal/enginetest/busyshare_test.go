@@ -164,7 +164,6 @@ func TestConcurrentTakeoversDelayNoHeartbeat(t *testing.T) {
 
 func TestJournalIsShortAndItsScanIsProgress(t *testing.T) {
 	playBusyShare(t, func(t *testing.T, s *busyShare) {
-		must.Succeed(t, s.volume.AllowJournals(true))
 		s.engine.EnableJournal("a")
 		idle, busy := s.create("idle"), s.create("busy")
 		appendDurable(t, idle, records(t, "keeps the first file", 1, 1))
@@ -221,7 +220,6 @@ func TestFloodQueuesInTheEngine(t *testing.T) {
 func TestFloodOfSmallBatchesQueuesInTheEngine(t *testing.T) {
 	for _, size := range []int{16 << 10, 48 << 10} {
 		playBusyShare(t, func(t *testing.T, s *busyShare) {
-			must.Succeed(t, s.volume.AllowJournals(true))
 			s.engine.EnableJournal("a")
 			s.floodWith(t.Context(), 1e6, 200, size)
 			time.Sleep(10 * time.Second)
@@ -236,7 +234,6 @@ func TestLargeBatchDoesNotStarveInAFloodOfSmallOnes(t *testing.T) {
 	for _, journaled := range []bool{false, true} {
 		playBusyShare(t, func(t *testing.T, s *busyShare) {
 			if journaled {
-				must.Succeed(t, s.volume.AllowJournals(true))
 				s.engine.EnableJournal("a")
 			}
 			forSmall, forLarge := s.create("small"), s.create("large")

@@ -42,7 +42,6 @@ func newFleet(t *testing.T, fs vfs.FS, o storage.VolumeOptions, brokers, partiti
 	f := &fleet{t: t, fs: fs, options: o, config: storage.DefaultConfig(), topic: topicdir.Topic{Name: "t", ID: uuid.UUID{1}, Partitions: int32(partitions)}}
 	t.Cleanup(f.kill)
 	f.start(brokers)
-	must.Succeed(t, f.volumes[0].AllowJournals(true))
 	must.Succeed(t, topicdir.Create(t.Context(), f.volumes[0], f.topic, 0, 0))
 	for i := range partitions {
 		f.logs = append(f.logs, &fleetLog{broker: i % brokers, acked: map[int64]string{}})

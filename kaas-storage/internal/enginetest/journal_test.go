@@ -44,7 +44,6 @@ func newJournalBroker(t *testing.T, server *fileserver.Server, name string, o st
 	var err error
 	b.volume, err = storage.OpenVolume(b.fs, storage.VolumeOptions{ClusterID: "c", ID: "v"})
 	must.Succeed(t, err)
-	must.Succeed(t, b.volume.AllowJournals(true))
 	o.CheckpointAfter, o.MaxOpenPartitions = time.Hour, max(o.MaxOpenPartitions, 100)
 	b.engine, err = storage.NewEngine(o)
 	must.Succeed(t, err)
@@ -319,18 +318,6 @@ func TestHandoverAndDisableLeaveNoJournal(t *testing.T) {
 		advance(2 * time.Second)
 		if a.boundTo("p1") == "" {
 			t.Error("the partition was not bound again")
-		}
-	})
-}
-
-func TestNoJournalWhereTheIdentityFileForbidsIt(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		a := newJournalBroker(t, newJournalServer(), "a", alwaysJournaled)
-		must.Succeed(t, a.volume.AllowJournals(false))
-		appendDurable(t, a.take("p"), records(t, "x", 1, 1))
-		advance(2 * time.Second)
-		if name := a.boundTo("p"); name != "" {
-			t.Errorf("bound to %q", name)
 		}
 	})
 }

@@ -32,7 +32,6 @@ func TestManifestsThatAreRefused(t *testing.T) {
 		return sealManifest(1, strings.Replace(plainManifest, `"recovery":{}`, `"recovery":{},`+changes, 1))
 	}
 	const chained = `{"epoch":5,"logStart":1,"ownFirst":9,"recoveryPoint":9,"recoverySegment":9,"recovery":{},"chain":[{"epoch":1,"first":0,"end":9,"lastSegment":0,"validBytes":9}]}`
-	const compactedManifest = `"compacted":[{"base":0,"end":3,"epoch":1,"generation":1}]`
 	compacted := func(files string) string {
 		return sealManifest(2, strings.Replace(chained, `"chain"`, `"compacted":[`+files+`],"chain"`, 1))
 	}
@@ -74,8 +73,6 @@ func TestManifestsThatAreRefused(t *testing.T) {
 				{"id":1,"epoch":0,"batches":[],"transaction":{"start":2,"coordinator":-1,"identity":-1,"marker":-1}},
 				{"id":2,"epoch":0,"batches":[],"transaction":{"start":2,"coordinator":-1,"identity":-1,"marker":-1}}]}`), nil,
 		},
-		"compacted files in version 1":  {body(compactedManifest), nil},
-		"journal in version 1":          {body(`"journal":{"name":"a.ABCDEFGHIJKLMNOPQRSTUVWXYZ","partition":"p"}`), nil},
 		"journal outside its directory": {sealManifest(3, strings.Replace(chained, `"chain"`, `"journal":{"name":"..","partition":"p"},"chain"`, 1)), nil},
 		"compacted files overlap":       {compacted(`{"base":0,"end":4,"generation":1},{"base":3,"end":6,"generation":1}`), nil},
 		"compacted files out of order":  {compacted(`{"base":3,"end":6,"generation":1},{"base":0,"end":3,"generation":1}`), nil},
@@ -117,7 +114,7 @@ func TestManifestHasVersionAndChecksum(t *testing.T) {
 		Body     json.RawMessage
 	}
 	must.Succeed(t, json.Unmarshal(data, &m))
-	if m.Version != 1 || string(data) != sealManifest(1, string(m.Body)) {
+	if m.Version != 4 || string(data) != sealManifest(4, string(m.Body)) {
 		t.Fatalf("manifest: %s", data)
 	}
 }

@@ -163,20 +163,18 @@ func TestMirrorOfAnEmptiedSource(t *testing.T) {
 func TestManifestDecidesWhoWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFollower(t)
-		stored := func(version string, promoted bool) {
-			data, _ := vfs.ReadFile(f.dir(), f.manifest(), 1<<20)
-			state, err := logtool.ReadMirrorState(f.dir())
-			if err != nil || state.Promoted != promoted || !strings.HasPrefix(string(data), `{"version":`+version) {
-				t.Errorf("state %+v, %v, of %s", state, err, data)
+		stored := func(promoted bool) {
+			if state, err := logtool.ReadMirrorState(f.dir()); err != nil || state.Promoted != promoted {
+				t.Errorf("state %+v, %v", state, err)
 			}
 		}
-		stored("4", false)
+		stored(false)
 		_, err := f.AppendMarker(storage.MarkerAppend{})
 		f.refuses(err, storage.ErrFollowing)
 		_, err = f.DeleteRecords(t.Context(), 0)
 		f.refuses(err, storage.ErrFollowing)
 		must.Succeed(t, f.Promote(t.Context()))
-		stored("3", true)
+		stored(true)
 		f.refuses(f.mirror(sourceBatch(0, 0)), storage.ErrNotFollowing)
 		f.refuses(f.ResetMirror(t.Context(), 0), storage.ErrNotFollowing)
 		f.refuses(f.FollowLogStart(t.Context(), 0), storage.ErrNotFollowing)

@@ -24,7 +24,7 @@ func checksum(body []byte) string {
 const bodyField = `,"body":`
 
 // seal is json.Marshal of an envelope, without a second scan of the body.
-func seal(version int, body []byte) []byte {
+func seal(body []byte) []byte {
 	head := fmt.Appendf(nil, `{"version":%d,"checksum":%q%s`, version, checksum(body), bodyField)
 	return bytes.Join([][]byte{head, body, []byte("}")}, nil)
 }

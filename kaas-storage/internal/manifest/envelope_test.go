@@ -10,8 +10,8 @@ import (
 
 func TestEnvelopeMatchesEncodingJSON(t *testing.T) {
 	body := []byte(`{"epoch":3,"body":{}}`)
-	sealed := seal(2, body)
-	if want, _ := json.Marshal(envelope{2, checksum(body), body}); !bytes.Equal(sealed, want) {
+	sealed := seal(body)
+	if want, _ := json.Marshal(envelope{version, checksum(body), body}); !bytes.Equal(sealed, want) {
 		t.Fatalf("sealed %s, want %s", sealed, want)
 	}
 	for i := range len(sealed) + 1 {

@@ -12,19 +12,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Versions of manifests. A release of kaas refuses a version that it does not know. So a manifest
-// gets a higher version only while it uses a feature that a release must not ignore:
-//   - compactedVersion: the release would serve files that compaction has replaced.
-//   - boundVersion: it would miss acknowledged records in a journal.
-//   - followingVersion: it would let producers write to a mirror, or report the missing files of a
-//     tiered log as damage.
-const (
-	plainVersion     = 1
-	compactedVersion = 2
-	boundVersion     = 3
-	followingVersion = 4
-	newestVersion    = followingVersion // that this software reads
-)
+// version is the version of the manifests that are written. Those of versions 1 to 3 only lack
+// optional fields, so they need no reader of their own.
+const version = 4
 
 // maxManifest bounds what is read of a manifest: about 150 bytes for each live producer.
 const maxManifest = 1 << 30
@@ -121,20 +111,7 @@ func (m *Manifest) Encode() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode manifest: %w", err)
 	}
-	return seal(m.version(), body), nil
-}
-
-// version returns the lowest version that can represent the manifest.
-func (m *Manifest) version() int {
-	switch {
-	case m.Mirror.Following(), m.Remote != nil:
-		return followingVersion
-	case m.Journal != nil:
-		return boundVersion
-	case len(m.Compacted) > 0:
-		return compactedVersion
-	}
-	return plainVersion
+	return seal(body), nil
 }
 
 // Decode is the inverse of Encode. It checks the version, the checksum and the fields.
@@ -143,8 +120,8 @@ func Decode(data []byte) (*Manifest, error) {
 	if err != nil {
 		return nil, fmt.Errorf("not a manifest: %w", err)
 	}
-	if e.Version > newestVersion {
-		return nil, fmt.Errorf("manifest version %d, this software knows up to %d: %w", e.Version, newestVersion, logdir.ErrFutureVersion)
+	if e.Version > version {
+		return nil, fmt.Errorf("manifest version %d, this software knows up to %d: %w", e.Version, version, logdir.ErrFutureVersion)
 	}
 	if e.Version < 1 {
 		return nil, fmt.Errorf("manifest version %d", e.Version)
@@ -155,9 +132,6 @@ func Decode(data []byte) (*Manifest, error) {
 	m, err := unmarshal(e.Body)
 	if err != nil {
 		return nil, fmt.Errorf("manifest body: %w", err)
-	}
-	if m.version() > e.Version {
-		return nil, fmt.Errorf("version %d with compacted files, a journal, a mirror or remote segments", e.Version)
 	}
 	// v0.0.6 and earlier left an epoch without records in the manifests of remote objects.
 	m.LeaderEpochs = m.LeaderEpochs.withoutEmpty()

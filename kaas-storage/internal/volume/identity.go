@@ -18,11 +18,9 @@ const identityName = ".kaas-volume.json"
 // maxIdentityBytes bounds a read of the identity file.
 const maxIdentityBytes = 1 << 16
 
-// Versions of the identity file; see Volume.AllowJournals.
-const (
-	plainVersion   = 1
-	journalVersion = 2 // the newest that this software reads
-)
+// identityVersion is the version of the identity files that are written. Version 1 has the same
+// fields; see Volume.UpgradeIdentity.
+const identityVersion = 2
 
 // These bound the retries of readIdentity. The waits for a file that seems damaged add up to about
 // three seconds.
@@ -116,8 +114,8 @@ func readIdentityOnce(root vfs.Dir) (identity, error) {
 	if err := json.Unmarshal(data, &s); err != nil {
 		return identity{}, &logdir.CorruptionError{Dir: root.Path(), File: identityName, Offset: -1, Cause: err.Error()}
 	}
-	if s.Version > journalVersion {
-		return identity{}, fmt.Errorf("%s/%s has version %d, this software knows up to %d: %w", root.Path(), identityName, s.Version, journalVersion, logdir.ErrFutureVersion)
+	if s.Version > identityVersion {
+		return identity{}, fmt.Errorf("%s/%s has version %d, this software knows up to %d: %w", root.Path(), identityName, s.Version, identityVersion, logdir.ErrFutureVersion)
 	}
 	return s, nil
 }
@@ -135,46 +133,20 @@ func (s identity) write(root vfs.Dir) error {
 	return nil
 }
 
-// AllowJournals writes the volume's identity file in version 2 if allow is set, and otherwise in
-// version 1. Journals are created only on a volume of version 2. Releases without the journal
-// refuse that version, which keeps them from taking over a partition without replaying its journal.
+// UpgradeIdentity rewrites an identity file of version 1, and precedes the creation of a journal. The
+// releases that read only that version would take a partition over without replaying its journal.
 //
-// The file is replaced by a rename, and always has this volume's identity. Nothing fences the
-// caller, so it must be the only process that changes the version.
-func (v *Volume) AllowJournals(allow bool) error {
+// The file is replaced by a rename. All callers write the same content, so they need no fence.
+func (v *Volume) UpgradeIdentity() error {
 	root, err := v.OpenDir(".")
 	if err != nil {
 		return &logdir.StorageError{Op: "open volume", Path: ".", Err: err}
 	}
 	defer root.Close()
 	s, err := readIdentity(root)
-	if err != nil {
+	if err != nil || s.Version == identityVersion {
 		return err
 	}
-	if s.allowsJournals() == allow {
-		// The version is right already, but the process that wrote it may have died before its
-		// sync.
-		if err := root.Sync(); err != nil {
-			return &logdir.StorageError{Op: "sync directory", Path: root.Path(), Err: err}
-		}
-		return nil
-	}
-	s.Version = plainVersion
-	if allow {
-		s.Version = journalVersion
-	}
+	s.Version = identityVersion
 	return s.write(root)
 }
-
-// JournalsAllowed reads the identity file anew, and reports whether its version allows journals.
-func (v *Volume) JournalsAllowed() (bool, error) {
-	root, err := v.OpenDir(".")
-	if err != nil {
-		return false, &logdir.StorageError{Op: "open volume", Path: ".", Err: err}
-	}
-	defer root.Close()
-	s, err := readIdentity(root)
-	return s.allowsJournals(), err
-}
-
-func (s identity) allowsJournals() bool { return s.Version >= journalVersion }

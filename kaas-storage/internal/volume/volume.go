@@ -115,7 +115,7 @@ func Open(filesystem vfs.FS, o Options) (*Volume, error) {
 		return nil, err
 	}
 	if !identified { // the volume has no identity file yet
-		if err := (identity{plainVersion, o.ClusterID, o.ID}).write(root); err != nil {
+		if err := (identity{identityVersion, o.ClusterID, o.ID}).write(root); err != nil {
 			return nil, err
 		}
 	}

@@ -150,7 +150,7 @@ func (t *Term) Run(ctx context.Context) error {
 	work.Go(func() { t.protectFiles(ctx) })
 	work.Go(func() { t.awaitProtections(ctx) })
 	work.Go(func() { t.sweepLeftovers(ctx) })
-	work.Go(func() { t.maintainJournals(ctx) })
+	work.Go(func() { t.sweepJournals(ctx) })
 	work.Go(func() { t.runMirrors(ctx) })
 	work.Go(func() { t.runSnapshots(ctx) })
 	work.Go(func() { t.renewRemoteOwner(ctx) })
@@ -166,17 +166,14 @@ func (t *Term) Run(ctx context.Context) error {
 	return errors.Join(err, t.assignments.Err(), t.policies.Err())
 }
 
-// maintainJournals allows journals on new volumes, and removes unused ones, until ctx ends.
-func (t *Term) maintainJournals(ctx context.Context) {
+// sweepJournals removes unused journals until ctx ends.
+func (t *Term) sweepJournals(ctx context.Context) {
 	if _, err := t.DataPlane.Await(ctx); err != nil { // the slots are open from then on
 		return
 	}
 	unbinder := &journals.Unbinder{Store: t.Journals, Current: t.assignments.Current, Check: t.Stores.Claim.Check}
 	sweeper := journals.Sweeper{Store: t.Journals, Dead: t.brokers.IsDead, UnbindSoftDeleted: unbinder.SoftDeleted, Logger: t.Logger}
-	var running sync.WaitGroup
-	defer running.Wait()
-	running.Go(func() { sweeper.Run(ctx) })
-	t.Journals.KeepAllowed(ctx, t.Logger)
+	sweeper.Run(ctx)
 }
 
 // changePolicy makes an edit durable, and waits for the brokers to apply it. With

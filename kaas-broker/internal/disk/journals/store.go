@@ -8,8 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/rs/zerolog"
-
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/logends"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -45,42 +43,6 @@ func (s *Store) Available() []Root {
 		roots = append(roots, s.Slots)
 	}
 	return roots
-}
-
-// Allow makes the identity files of the available volumes allow journals. It writes only those that
-// do not.
-func (s *Store) Allow(ctx context.Context) error {
-	var roots []Root
-	for _, r := range s.Available() {
-		if root := (Root{Volume: r.Volume}); !slices.Contains(roots, root) {
-			roots = append(roots, root)
-		}
-	}
-	return onEach(ctx, roots, func(_ context.Context, r Root) error {
-		if allowed, err := r.Volume.JournalsAllowed(); err != nil || allowed {
-			return err
-		}
-		return r.Volume.AllowJournals(true)
-	})
-}
-
-// KeepAllowed calls Allow until ctx ends: after each change of the volumes, and after a failure.
-func (s *Store) KeepAllowed(ctx context.Context, log zerolog.Logger) {
-	changed := make(chan struct{}, 1)
-	defer s.Volumes.Watch(changed)()
-	for {
-		var again <-chan time.Time
-		if err := s.Allow(ctx); err != nil && ctx.Err() == nil {
-			log.Warn().Err(err).Msg("a volume could not be prepared for journals; this is retried")
-			again = time.After(sweepInterval)
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-changed:
-		case <-again:
-		}
-	}
 }
 
 // Sweep removes closed journals, and those of dead owners, that no partition needs. dead is called

@@ -116,7 +116,7 @@ func Write(ctx context.Context, dir string, s Spec) error {
 			return fmt.Errorf("write an old cluster: %w", err)
 		}
 	}
-	return w.volume.AllowJournals(true)
+	return nil
 }
 
 func (w *writer) addTopic(name string, partitions int) topicdir.Topic {

@@ -55,16 +55,6 @@ func TestJournalMovesWithItsRoot(t *testing.T) {
 	})
 }
 
-func TestNoJournalWhereTheIdentityFileForbidsIt(t *testing.T) {
-	play(t, t.Name(), defaultSetup(), func(w *world) {
-		a := w.broker("a")
-		w.do(a, required(step{"forbid journals", func(b *broker) error { return b.volumes[firstVolume].AllowJournals(false) }}), required(take(0)), acked(0))
-		w.tick(2)
-		w.do(a, acked(0))
-		w.expect(w.journalWrites() == 0, "the journal is used")
-	})
-}
-
 // The new leader has read a manifest that names no journal, so it fences none.
 func TestBindChecksThePartitionClaim(t *testing.T) {
 	directed(t, largeFiles(), func(w *world, a *broker) {

@@ -124,11 +124,10 @@ func (w *world) format() error {
 	for _, name := range []string{firstVolume, secondVolume} {
 		w.servers[name] = fileserver.New(w.policy())
 		disk := w.direct(name)
-		volume, err := storage.OpenVolume(disk, storage.VolumeOptions{ClusterID: "c", ID: name})
-		if err != nil {
+		if _, err := storage.OpenVolume(disk, storage.VolumeOptions{ClusterID: "c", ID: name}); err != nil {
 			return err
 		}
-		if err := errors.Join(volume.AllowJournals(true), disk.MkdirAll(path.Join(w.root, topic))); err != nil {
+		if err := disk.MkdirAll(path.Join(w.root, topic)); err != nil {
 			return err
 		}
 	}

@@ -21,8 +21,8 @@ var creation = []mutation{
 	}},
 	one("the slots' journal lies outside of the cluster directory", "TestJournalMovesWithItsRoot",
 		engine+"journals.go", `cmp.Or(root, ".")`, `cmp.Or(".", root)`),
-	one("a journal is created on a volume that older releases accept", "TestNoJournalWhereTheIdentityFileForbidsIt",
-		engine+"journalset.go", "case !allowed:", "case !allowed && false:"),
+	one("a journal is created on a volume that older releases accept", "TestJournalNeedsTheNewIdentityFile",
+		engine+"journalset.go", "h.Volume.UpgradeIdentity()", "error(nil)").in(engine + "internal/enginetest"),
 	one("binding does not check the partition's claim", "TestBindChecksThePartitionClaim",
 		engine+"checkpointer.go", "c.p.claim.Check()", "error(nil)"),
 }
