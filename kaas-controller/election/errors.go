@@ -17,7 +17,7 @@ var (
 var (
 	// errSilent means that the controller could not renew its heartbeat ("sign"), although other
 	// brokers may be able to renew theirs; see awaitIsolation.
-	errSilent = errors.New("the controller's sign could not be renewed")
+	errSilent = errors.New("the controller's heartbeat file could not be renewed")
 	// errResigned means that Options.Serve has returned while the term was still running.
 	errResigned = errors.New("the active controller resigned")
 )

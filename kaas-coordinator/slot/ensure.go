@@ -14,13 +14,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// stampName is written when every slot is durable.
-const stampName = "coordinator.json"
+// layoutName is written when every slot is durable.
+const layoutName = "coordinator.json"
 
-// stampVersion is the version of the directory's layout.
-const stampVersion = 1
+// layoutVersion is the version of the directory's layout.
+const layoutVersion = 1
 
-type stamp struct {
+type layout struct {
 	Version int `json:"version"`
 	Slots   int `json:"slots"`
 	// Checksum is only read: package jsonsum adds it.
@@ -31,8 +31,8 @@ type stamp struct {
 func DirName(slot int) string { return strconv.Itoa(slot) }
 
 // EnsureSlots makes the directories of count slots in dir, each an empty partition whose leaders
-// start above floor, and then the stamp. It can be repeated, also after a crash in between, and by
-// several processes at once, but only with the same count until the stamp is there: a late writer
+// start above floor, and then the layout file. It can be repeated, also after a crash in between, and by
+// several processes at once, but only with the same count until the layout file is there: a late writer
 // would replace it. From then on the number of slots is the stamped one, which is returned,
 // whatever count says, and a slot that is missing is not made again.
 //
@@ -42,31 +42,31 @@ func EnsureSlots(dir vfs.Dir, count int, floor storage.Epoch) (int, error) {
 	if count < 1 || count > MaxCount {
 		return 0, fmt.Errorf("%d coordinator partitions, not 1 to %d", count, MaxCount)
 	}
-	// Only a successful listing shows that there is no stamp: a dead mount answers ENOENT to
+	// Only a successful listing shows that there is no layout file: a dead mount answers ENOENT to
 	// every call.
 	entries, err := dir.List()
 	if err != nil {
 		return 0, fmt.Errorf("list %s: %w", dir.Path(), err)
 	}
-	if slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name == stampName }) {
-		return checkStamped(dir)
+	if slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name == layoutName }) {
+		return checkLayout(dir)
 	}
 	for i := range count {
 		if err := ensureSlot(dir, DirName(i), floor); err != nil {
 			return 0, fmt.Errorf("prepare coordinator partition %d: %w", i, err)
 		}
 	}
-	// The names must be durable before the stamp says that they are there.
+	// The names must be durable before the layout file says that they are there.
 	if err := dir.Sync(); err != nil {
 		return 0, fmt.Errorf("sync %s: %w", dir.Path(), err)
 	}
-	return count, writeStamp(dir, count)
+	return count, writeLayout(dir, count)
 }
 
-// checkStamped returns the number of slots in the stamp. It adds the checksum that v0.0.3 and earlier
+// checkLayout returns the number of slots in the layout file. It adds the checksum that v0.0.3 and earlier
 // left out, because a wrong number would send groups to slots without their offsets.
-func checkStamped(dir vfs.Dir) (int, error) {
-	read, err := readStamp(dir)
+func checkLayout(dir vfs.Dir) (int, error) {
+	read, err := readLayout(dir)
 	if err != nil {
 		return 0, fmt.Errorf("check %s: %w", dir.Path(), err)
 	}
@@ -74,37 +74,37 @@ func checkStamped(dir vfs.Dir) (int, error) {
 		return read.Slots, err
 	}
 	if read.Checksum == "" {
-		_ = writeStamp(dir, read.Slots) // every writer has the same bytes, and the next start tries again
+		_ = writeLayout(dir, read.Slots) // every writer has the same bytes, and the next start tries again
 	}
 	return read.Slots, nil
 }
 
-func writeStamp(dir vfs.Dir, count int) error {
-	text, err := json.Marshal(stamp{Version: stampVersion, Slots: count})
+func writeLayout(dir vfs.Dir, count int) error {
+	text, err := json.Marshal(layout{Version: layoutVersion, Slots: count})
 	if err != nil {
 		return fmt.Errorf("encode the number of coordinator partitions: %w", err)
 	}
-	if err := vfs.WriteFileAtomic(dir, stampName, append(jsonsum.Add(text), '\n')); err != nil {
+	if err := vfs.WriteFileAtomic(dir, layoutName, append(jsonsum.Add(text), '\n')); err != nil {
 		return fmt.Errorf("write the number of coordinator partitions: %w", err)
 	}
 	return nil
 }
 
-// readStamp returns fs.ErrNotExist when there is no stamp.
-func readStamp(dir vfs.Dir) (stamp, error) {
-	text, err := vfs.ReadFile(dir, stampName, 1<<12)
+// readLayout returns fs.ErrNotExist when there is no layout file.
+func readLayout(dir vfs.Dir) (layout, error) {
+	text, err := vfs.ReadFile(dir, layoutName, 1<<12)
 	if err != nil {
-		return stamp{}, err
+		return layout{}, err
 	}
-	var read stamp
+	var read layout
 	if err := cmp.Or(jsonsum.Check(text), json.Unmarshal(text, &read)); err != nil {
-		return stamp{}, fmt.Errorf("%s: %w: %w; restore the file from a backup, or remove it: it is then written again", stampName, ErrCorrupt, err)
+		return layout{}, fmt.Errorf("%s: %w: %w; restore the file from a backup, or remove it: it is then written again", layoutName, ErrCorrupt, err)
 	}
-	if read.Version != stampVersion {
-		return stamp{}, &VersionError{What: stampName, Version: read.Version}
+	if read.Version != layoutVersion {
+		return layout{}, &VersionError{What: layoutName, Version: read.Version}
 	}
 	if read.Slots < 1 || read.Slots > MaxCount {
-		return stamp{}, fmt.Errorf("%s with %d coordinator partitions: %w", stampName, read.Slots, ErrCorrupt)
+		return layout{}, fmt.Errorf("%s with %d coordinator partitions: %w", layoutName, read.Slots, ErrCorrupt)
 	}
 	return read, nil
 }
@@ -124,9 +124,9 @@ func checkSlots(dir vfs.Dir, count int) error {
 				"to accept the loss of its offsets and transactions, add --rebuild-cluster-dir instead", i, dir.Path(), ErrIncomplete)
 		}
 	}
-	// A stamp of an earlier release has no checksum. With too few slots, groups would lose their offsets.
+	// A layout file of an earlier release has no checksum. With too few slots, groups would lose their offsets.
 	if found[DirName(count)] {
-		return fmt.Errorf("%s names %d coordinator partitions, and %s has more: %w", stampName, count, dir.Path(), ErrCorrupt)
+		return fmt.Errorf("%s names %d coordinator partitions, and %s has more: %w", layoutName, count, dir.Path(), ErrCorrupt)
 	}
 	return nil
 }

@@ -14,11 +14,11 @@ var (
 	// ErrIncomplete: a slot's directory is missing although all had been made. Its records are
 	// lost, which an empty one would hide.
 	ErrIncomplete = errors.New("coordinator directory is incomplete")
-	// ErrCorrupt: a record or the stamp cannot be understood.
+	// ErrCorrupt: a record or the layout file cannot be understood.
 	ErrCorrupt = errors.New("coordinator records are corrupt")
 )
 
-// VersionError is a record or stamp of a version that is not known here. errors.Is finds
+// VersionError is a record or layout file of a version that is not known here. errors.Is finds
 // storage.ErrFutureVersion.
 type VersionError struct {
 	What    string // such as "offset record"

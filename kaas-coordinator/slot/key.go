@@ -12,13 +12,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/jsonscan"
 )
 
-// The number of slots of a cluster is stamped on its directory and never changes.
+// The number of slots of a cluster is stored in its directory and never changes.
 const (
 	// DefaultCount is for a directory that one process serves. Each slot syncs a log of its own,
 	// and commits share a sync only within one: with few slots many do
 	// (DECISIONS.md#few-coordinator-partitions).
 	DefaultCount = 4
-	// MaxCount bounds what is stamped, and what is believed of a stamp.
+	// MaxCount bounds the number that the layout file may have.
 	MaxCount = 1000
 )
 

@@ -124,13 +124,13 @@ type markerQuery struct {
 	count            int
 }
 
-// patientMarkers makes the client wait longer than Kafka does for the replicas. Without the
+// slowMarkers makes the client wait longer than Kafka does for the replicas. Without the
 // response, the outcome would be unknown.
-type patientMarkers struct{ *kmsg.WriteTxnMarkersRequest }
+type slowMarkers struct{ *kmsg.WriteTxnMarkersRequest }
 
-func (patientMarkers) Timeout() int32 { return 2 * requestTimeoutMillis }
+func (slowMarkers) Timeout() int32 { return 2 * requestTimeoutMillis }
 
-func (patientMarkers) SetTimeout(int32) {}
+func (slowMarkers) SetTimeout(int32) {}
 
 // sendMarkers writes abort markers. Kafka has one error code for all markers of a partition, so a
 // success proves nothing: only the log end does.
@@ -142,7 +142,7 @@ func sendMarkers(ctx context.Context, broker *kgo.Broker, b bundle[markerQuery, 
 		}
 		c.err = nil
 	}
-	answer, err := broker.Request(ctx, patientMarkers{request})
+	answer, err := broker.Request(ctx, slowMarkers{request})
 	response, is := answer.(*kmsg.WriteTxnMarkersResponse)
 	if err != nil || !is {
 		return cmp.Or(err, admin.ErrNoAnswer)

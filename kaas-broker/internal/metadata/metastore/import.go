@@ -66,11 +66,11 @@ func Import(cluster vfs.Dir, volume *storage.Volume) ([]*assignment.Topic, error
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		life := assignment.Live
+		topicState := assignment.Live
 		if st.Partitions == 0 {
-			life = assignment.Deleting // its creation was never answered
+			topicState = assignment.Deleting // its creation was never answered
 		}
-		topics = append(topics, rowOf(st, life, config))
+		topics = append(topics, rowOf(st, topicState, config))
 		return nil
 	})
 	return topics, err
@@ -88,8 +88,8 @@ func refuseTopics(volume *storage.Volume) error {
 	return nil
 }
 
-func rowOf(st state, life assignment.TopicState, config map[string]string) *assignment.Topic {
-	return &assignment.Topic{Name: st.Name, ID: st.ID, State: life, Config: config, Partitions: make([]assignment.Partition, st.Partitions)}
+func rowOf(st state, topicState assignment.TopicState, config map[string]string) *assignment.Topic {
+	return &assignment.Topic{Name: st.Name, ID: st.ID, State: topicState, Config: config, Partitions: make([]assignment.Partition, st.Partitions)}
 }
 
 // eachState calls do for each file of a directory of states. An unreadable one stops it: to go on
