@@ -58,15 +58,15 @@ func (p *Policy) Declare(name string, d Declaration) error {
 }
 
 // Undeclare removes what the named object has declared. Rules and quotas that administrators have
-// added stay. So do the DENY rules of a user whose password the object has not given: its
-// certificate, token or password remains valid, and removing it must not widen its access.
+// added stay. So do the DENY rules of a user: it may have a certificate, a token or another password
+// that remains valid, and removing it must not widen its access.
 func (p *Policy) Undeclare(name string) {
 	former, known := p.Declared[name]
 	if !known {
 		return
 	}
 	kept := Declaration{Principal: former.Principal}
-	if former.PasswordRevision == "" && userOf(former.Principal).User != "" {
+	if userOf(former.Principal).User != "" {
 		kept.Rules = slices.DeleteFunc(slices.Clone(former.Rules), func(r auth.Rule) bool { return r.Permission != auth.Deny })
 	}
 	p.exchange(former, kept)

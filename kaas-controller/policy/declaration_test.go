@@ -69,13 +69,13 @@ func TestOnlyDifferencesOfDeclarationsCount(t *testing.T) {
 	}
 }
 
-func TestDeletedDeclarationKeepsTheDenyRulesOfAUserThatCanStillAuthenticate(t *testing.T) {
+func TestDeletedDeclarationKeepsTheDenyRulesOfAUser(t *testing.T) {
 	for name, c := range map[string]struct {
 		principal string
 		password  bool
 		want      string
 	}{
-		"password":    {"User:ada", true, ""},
+		"password":    {"User:ada", true, "secret"},
 		"certificate": {"User:CN=ada", false, "secret"},
 		"group":       {"Group:ops", false, ""},
 		"everybody":   {auth.WildcardPrincipal, false, ""},

@@ -34,7 +34,7 @@ func usersCommand(p *Process) *cobra.Command {
 	verbOf(cmd, verbAdd+" NAME", "Create a user").SuggestFor = []string{"create"}
 	verbOf(cmd, verbPassword+" NAME", "Set a new password")
 	verbOf(cmd, verbList, "List users with their ACLs")
-	verbOf(cmd, verbRemove+" NAME", "Delete a user's password and ACLs").SuggestFor = []string{"delete"}
+	verbOf(cmd, verbRemove+" NAME", "Delete a user's password and ALLOW ACLs").SuggestFor = []string{"delete"}
 	return cmd
 }
 

@@ -113,7 +113,7 @@ const usersHelp = `kaas users manages the users that authenticate with a passwor
   A trailing star makes a prefix: orders-*. Consumers need to read their topics and their group.
 - Passwords work for SCRAM-SHA-256 and SCRAM-SHA-512, and with kaas for PLAIN.
 - Open connections stay open when a password is changed. kaas clients close ends them.
-- kaas closes the connections of a removed user. If the user may still have access, its DENY ACLs stay.
+- kaas closes the connections of a removed user. Its DENY ACLs stay, because it may have another credential.
 - To keep ACLs in files, use kaas apply with manifests of kind KafkaUser.
 
 Exit codes: 0 it is done; 1 it is not, and the message says why; 2 wrong usage.`

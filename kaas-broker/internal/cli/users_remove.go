@@ -9,9 +9,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/users"
 )
 
-// remove deletes a user's password, and then its ACLs, so that a later user of that name does not
-// inherit them. The DENY ACLs stay unless the user is known to be locked out. It is not if it has a
-// certificate, a token or a password in a JAAS file, or if Apache Kafka keeps its connections open.
+// remove deletes a user's password, and then its ALLOW ACLs, so that a later user of that name does not
+// inherit them. The DENY ACLs stay, because nothing shows that the user is locked out. It may also have a
+// certificate, a token or a password in a JAAS file, and Apache Kafka keeps its connections open.
 func (f *usersFlags) remove(ctx context.Context, cluster userAdmin) (usersResult, error) {
 	hadPassword, err := f.removePassword(ctx, cluster)
 	if err != nil {
@@ -24,15 +24,13 @@ func (f *usersFlags) remove(ctx context.Context, cluster userAdmin) (usersResult
 	if !hadPassword && len(rules) == 0 {
 		return usersResult{}, fmt.Errorf("there is no user %s; kaas users list shows all", f.user)
 	}
-	result, lockedOut := usersResult{Users: []userResult{{Name: f.user}}}, hadPassword
+	result := usersResult{Users: []userResult{{Name: f.user}}}
 	if !f.dryRun {
 		result.countConnections(ctx, cluster.client)
-		open := result.Users[0].Connections
-		lockedOut = hadPassword && open != nil && *open == 0
 	}
-	if !lockedOut && slices.ContainsFunc(rules, denies) {
+	if slices.ContainsFunc(rules, denies) {
 		rules = slices.DeleteFunc(rules, denies)
-		result.addNotice(fmt.Sprintf("the DENY ACLs of %s stay, because it may still be connected, or have a certificate, a token or "+
+		result.addNotice(fmt.Sprintf("the DENY ACLs of %s stay, because it may have a certificate, a token or "+
 			"a password in a JAAS file; when it has none, run kaas acls delete %s --all", f.user, users.ShellWord(f.user)))
 	}
 	result.Users[0].Rules = texts(rules)

@@ -23,9 +23,9 @@ const (
 
 // deniedUser starts a cluster in which everybody may read all topics, but eve not the topic secret.
 // Its leader is not the controller. The shell is that of the super user ada.
-func deniedUser(t *testing.T) (sh *clitest.Shell, leader string) {
+func deniedUser(t *testing.T, options ...brokertest.Option) (sh *clitest.Shell, leader string) {
 	t.Helper()
-	c := brokertest.StartCluster(t, 2, brokertest.Authorization(), brokertest.Config("super.users", "User:ada"))
+	c := brokertest.StartCluster(t, 2, append(options, brokertest.Authorization(), brokertest.Config("super.users", "User:ada"))...)
 	other := c.Broker(3 - c.Controller().ID())
 	for _, topic := range []string{"secret", "quiet"} {
 		c.CreateTopic(topic, 1, nil)
@@ -99,7 +99,7 @@ func TestRemovedUserNeverReadsADeniedTopic(t *testing.T) {
 	t.Parallel()
 	for name, remove := range map[string]func(*testing.T, *clitest.Shell){
 		"command": func(_ *testing.T, sh *clitest.Shell) {
-			sh.Expect("users remove eve", 0, "deny read topic secret", "eve has no open connections", "!stay")
+			sh.Expect("users remove eve", 0, "!deny read", "eve has no open connections", "the DENY ACLs of eve stay")
 		},
 		"ACLs first": func(_ *testing.T, sh *clitest.Shell) { sh.Expect("acls delete eve --all", 0) },
 		"manifest": func(_ *testing.T, sh *clitest.Shell) {
@@ -151,6 +151,25 @@ func TestRemovedUserNeverReadsADeniedTopic(t *testing.T) {
 			}
 			must.Succeed(t, readSecret(bob))
 		})
+	}
+}
+
+// A password in a JAAS entry stands for any credential that kaas cannot revoke, such as a certificate.
+func TestRemovedUserWithASecondCredentialStaysDenied(t *testing.T) {
+	t.Parallel()
+	const entry = `org.apache.kafka.common.security.plain.PlainLoginModule required user_eve="second";`
+	sh, leader := deniedUser(t, brokertest.Config("listener.name.sasl_plaintext.plain.sasl.jaas.config", entry))
+	sh.Expect("users remove eve", 0)
+
+	conn, err := rawconn.Dial(leader, "", callTimeout)
+	must.Succeed(t, err)
+	defer conn.Close()
+	_, err = conn.Call(&kmsg.SASLHandshakeRequest{Version: 1, Mechanism: "PLAIN"}, callTimeout)
+	must.Succeed(t, err)
+	_, err = conn.Call(&kmsg.SASLAuthenticateRequest{Version: 1, SASLAuthBytes: []byte("\x00eve\x00second")}, callTimeout)
+	must.Succeed(t, err)
+	if err := readSecret(conn); !errors.Is(err, kerr.TopicAuthorizationFailed) {
+		t.Errorf("the fetch of the denied topic returned %v", err)
 	}
 }
 

@@ -86,7 +86,7 @@ func (u *DeclaredUsers) Declare(ctx context.Context, d declare.DeclaredUser) (pr
 	return user.Principal, err
 }
 
-// Undeclare removes the ACLs, quotas and password that a declaration has set.
+// Undeclare removes what a declaration has set; see policy.Policy.Undeclare.
 func (u *DeclaredUsers) Undeclare(ctx context.Context, name string) error {
 	declared, is := u.term.Policies.Current().Declared[name]
 	if !is {

@@ -110,7 +110,7 @@ func (s *step) setPassword() error {
 func (s *step) removeUser() error {
 	err := refuseIf(s.Passwords[s.Args[0]] == "", "there is no such user")
 	delete(s.Passwords, s.Args[0])
-	maps.DeleteFunc(s.ACLs, func(a ACL, _ bool) bool { return a.User == s.Args[0] })
+	maps.DeleteFunc(s.ACLs, func(a ACL, _ bool) bool { return a.User == s.Args[0] && !a.Deny })
 	return err
 }
 
