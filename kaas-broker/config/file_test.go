@@ -90,21 +90,43 @@ func TestStorePasswordCannotChange(t *testing.T) {
 	}
 }
 
+func TestValuesThatResembleASecretSetting(t *testing.T) {
+	for _, text := range []string{
+		"sasl.jaas.config=m required \\\n  ssl.truststore.password=\"a\" oauth.client.secret=\"b\";",
+		"ssl.keystore.location=${file:/etc/app.secret:path}",
+		"bootstrap.servers=a:9092,\\\n  kafka.secret:9092",
+		"sasl.oauthbearer.jwks.endpoint.url=https://id.example/keys?secret=1",
+	} {
+		if _, err := config.ParseProperties(text); err != nil {
+			t.Errorf("%s: %v", text, err)
+		}
+	}
+}
+
 func TestProblemsQuoteNoSecret(t *testing.T) {
 	const begin, body, end = "-----BEGIN PRIVATE KEY-----", "MIGHhunter2\nhunter2+/A==", "-----END PRIVATE KEY-----"
+	const plain = "listeners=SASL_PLAINTEXT://127.0.0.1:0\nsasl.enabled.mechanisms=PLAIN\nkaas.sasl.plaintext.mechanisms=PLAIN\n" +
+		"listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required "
 	const key = begin + "\n" + body + "\n" + end + "\n"
 	for name, test := range map[string]struct{ file, want string }{
-		"pasted key":            {"num.partitions=1\nssl.keystore.key=" + key, "1 problem in the configuration:\n  server.properties:2: malformed properties: the PEM block"},
-		"key below its name":    {"ssl.keystore.key=\n" + key + "num.partition=1", "properties:6: Unknown broker config name: num.partition"},
-		"only one backslash":    {"ssl.keystore.key=\\\n" + key, "properties:1: malformed"},
-		"key without an end":    {"ssl.keystore.key=" + begin + "\n" + body, "properties:1: malformed"},
-		"first line commented":  {"#ssl.keystore.key=" + key, "properties:2: unknown configuration key"},
-		"password on next line": {"ssl.key.password=\nhunter2\nhunter2", "properties:3: unknown"},
-		"passphrase":            {"ssl.key.password=\nhunter2.horse.staple", "properties:2: unknown"},
-		"JAAS on two lines":     {"sasl.jaas.config=m required password=\n\"hunter2\";", "properties:2: unknown"},
-		"joined lines":          {"num.partitions=3\\\nssl.key.password=hunter2", "properties:1: Invalid value 3ssl.key.password=[hidden]"},
-		"default of a variable": {"config.providers=env\nssl.key.password=${env:P:-hunter2}", "${env:P:...}"},
-		"URL":                   {"listeners=SSL://ada:hunter2@host", "[hidden]@host"},
+		"pasted key":                      {"num.partitions=1\nssl.keystore.key=" + key, "1 problem in the configuration:\n  server.properties:2: malformed properties: the PEM block"},
+		"key below its name":              {"ssl.keystore.key=\n" + key + "num.partition=1", "properties:6: Unknown broker config name: num.partition"},
+		"only one backslash":              {"ssl.keystore.key=\\\n" + key, "properties:1: malformed"},
+		"key without an end":              {"ssl.keystore.key=" + begin + "\n" + body, "properties:1: malformed"},
+		"first line commented":            {"#ssl.keystore.key=" + key, "properties:2: unknown configuration key"},
+		"password on next line":           {"ssl.key.password=\nhunter2\nhunter2", "properties:3: unknown"},
+		"passphrase":                      {"ssl.key.password=\nhunter2.horse.staple", "properties:2: unknown"},
+		"JAAS on two lines":               {"sasl.jaas.config=m required password=\n\"hunter2\";", "properties:2: unknown"},
+		"joined lines":                    {"num.partitions=3\\\nssl.key.password=hunter2", "properties:1: malformed properties: the value has a secret setting"},
+		"joined to a directory":           {"log.dirs=/data/\\\nssl.key.password=hunter2", "properties:1: malformed properties: the value has a secret setting"},
+		"appended to a path":              {"ssl.keystore.location=/a.p12ssl.keystore.password = my hunter2", "properties:1: malformed"},
+		"joined with a colon":             {"ssl.truststore.location=/ca\\\n  ssl.key.password: hunter2", "properties:1: malformed"},
+		"joined JAAS entry":               {"log.dirs=/data\\\nsasl.jaas.config=m required user_ada=hunter2;", "properties:1: malformed"},
+		"joined to a token file":          {"sasl.oauthbearer.token.endpoint.url=file:/t\\\ndelegation.token.secret.key=hunter2", "properties:1: malformed"},
+		"quote in a JAAS password":        {plain + `user_ada="a"hunter2=b user_bob="c";`, `the JAAS option after "user_ada"`},
+		"quoted words in a JAAS password": {plain + `username="b" password="a" b2hunter2="c" a2hunter2="d";`, `the JAAS option after "password"`},
+		"default of a variable":           {"config.providers=env\nssl.key.password=${env:P:-hunter2}", "${env:P:...}"},
+		"URL":                             {"listeners=SSL://ada:hunter2@host", "[hidden]@host"},
 	} {
 		_, err := config.Load(input([]string{"--config=server.properties"}, nil, test.file))
 		if err == nil || !strings.Contains(err.Error(), test.want) || strings.Contains(err.Error(), "hunter2") {

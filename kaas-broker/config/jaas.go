@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/jaas"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/keystore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/secrets"
 )
 
 // loginModules maps Kafka's login modules to the beginning of the names of their mechanisms.
@@ -119,8 +120,8 @@ func readJAAS(entries []jaas.Entry, mechanism string) (jaasSettings, error) {
 		if !strings.HasPrefix(mechanism, family) {
 			continue
 		}
-		for _, option := range slices.Sorted(maps.Keys(entry.Options)) {
-			if err := found.add(mechanism, option, entry.Options); err != nil {
+		for i := range entry.Names {
+			if err := found.add(mechanism, entry, i); err != nil {
 				return found, err
 			}
 		}
@@ -128,7 +129,9 @@ func readJAAS(entries []jaas.Entry, mechanism string) (jaasSettings, error) {
 	return found, nil
 }
 
-func (j *jaasSettings) add(mechanism, option string, options map[string]string) error {
+// add reads option number i of an entry.
+func (j *jaasSettings) add(mechanism string, entry jaas.Entry, i int) error {
+	option, options := entry.Names[i], entry.Options
 	user, isUser := strings.CutPrefix(option, "user_")
 	switch {
 	case isUser && mechanism != MechanismPlain:
@@ -143,9 +146,18 @@ func (j *jaasSettings) add(mechanism, option string, options map[string]string) 
 	case option == "debug": // customary in JAAS files, and ignored by Kafka's login modules
 	case slices.Contains(clientOptions, option):
 	case !slices.ContainsFunc(clientPrefixes, func(prefix string) bool { return strings.HasPrefix(option, prefix) }):
-		return fmt.Errorf("%w: JAAS option %.100q; docs/security/authentication.md has the settings of %s", ErrNotServed, option, mechanism)
+		return fmt.Errorf("%w: %s; docs/security/authentication.md has the settings of %s", ErrNotServed, unknownOption(entry.Names, i), mechanism)
 	}
 	return nil
+}
+
+// unknownOption describes the first unknown option. After a secret, it may be the rest of that secret.
+func unknownOption(names []string, i int) string {
+	if i > 0 && (secrets.Named(names[i-1]) || strings.HasPrefix(names[i-1], "user_")) {
+		return fmt.Sprintf("the JAAS option after %.100q, which is not shown because it may be part of that secret "+
+			"(a quote in a value needs a backslash)", names[i-1])
+	}
+	return fmt.Sprintf("JAAS option %.100q", names[i])
 }
 
 // trustStore returns the reader of the trust store that JAAS options name, or nil.

@@ -20,7 +20,7 @@ const (
 	policyFiles = epochfile.Kind("users")
 	// formatVersion is the version that is written. Version 1 only lacks mirror topics.
 	formatVersion = 2
-	fileLimit      = 1 << 30
+	fileLimit     = 1 << 30
 
 	rebuildAdvice = "the records are still there: stop all brokers, and run kaas repair-volumes --rebuild-assignment"
 )

@@ -11,6 +11,8 @@ import (
 type Entry struct {
 	Module  string
 	Options map[string]string
+	// Names are those of the options, as they follow each other in the text.
+	Names []string
 }
 
 // Parse reads the entries of a broker's sasl.jaas.config, each MODULE FLAG NAME=VALUE...;
@@ -94,6 +96,7 @@ func (s *scanner) entry() (Entry, error) {
 		if entry.Options[name], err = s.token(""); err != nil {
 			return Entry{}, err
 		}
+		entry.Names = append(entry.Names, name)
 	}
 	return entry, nil
 }

@@ -20,7 +20,7 @@ inside.KafkaServer { a.Plain required user_eve=apple; };
 
 func TestParseFile(t *testing.T) {
 	sections, err := jaas.ParseFile(file)
-	const want = "map[KafkaServer:[{a.Plain map[user_ada:love;lace} user_bob:it's]} {a.Scram map[]}] inside.KafkaServer:[{a.Plain map[user_eve:apple]}]]"
+	const want = "map[KafkaServer:[{a.Plain map[user_ada:love;lace} user_bob:it's] [user_ada user_bob]} {a.Scram map[] []}] inside.KafkaServer:[{a.Plain map[user_eve:apple] [user_eve]}]]"
 	if got := fmt.Sprint(sections); err != nil || got != want {
 		t.Errorf("got  %s, %v\nwant %s", got, err, want)
 	}

@@ -64,6 +64,9 @@ func Parse(data []byte) ([]Entry, error) {
 		}
 		entry := parseEntry(joined.String())
 		entry.Line = number
+		if hasJoinedSecret(entry) {
+			entry = Entry{Line: number, Err: errJoinedSecret}
+		}
 		if isLoosePEM(joined.String()) {
 			entry = Entry{Line: number, Err: errLoosePEM}
 		}

@@ -1,8 +1,7 @@
 // Package secrets keeps credentials out of messages that quote what a user has written.
 //
 // A message about a value that is known to be secret must not quote it at all. This package is for the
-// secrets that end up elsewhere: in a URL, in the wrong setting, or on a line that a backslash has
-// joined to the one before.
+// secrets that end up elsewhere: in a URL, or in the wrong setting.
 package secrets
 
 import "regexp"
@@ -10,6 +9,11 @@ import "regexp"
 const (
 	hidden = "[hidden]"
 	names  = `(?i)(?:password|passwd|passphrase|secret|token|user\.info)`
+
+	// A secret may contain a quote that nobody has escaped. So a quoted one ends at the last quote of
+	// its line, and a bare one only at a quote that also ends a word.
+	quotedValue = `\\?"(?:.*"\S*|.*)|'(?:.*'\S*|.*)`
+	bareValue   = `[^\s"]+(?:"[^\s":,;]\S*)?`
 )
 
 var (
@@ -18,7 +22,7 @@ var (
 	// A password may have an @ or a slash, so the user information ends at the last @ of the word.
 	userInfo = regexp.MustCompile(`://\S*@`)
 	// The users of a JAAS entry are options with the prefix user_.
-	assignment = regexp.MustCompile(`((?:` + names + `|\buser_)\w*(?:\s*=\s*|:))(?:\\?"[^"]*"|'[^']*'|[^\s"]+)`)
+	assignment = regexp.MustCompile(`((?:` + names + `|\buser_)\w*(?:\s*=\s*|:))(?:` + quotedValue + `|` + bareValue + `)`)
 )
 
 // Hide returns a text without its private keys, the credentials in its URLs, and the values that it
