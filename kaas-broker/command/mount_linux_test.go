@@ -44,9 +44,10 @@ func TestSingleBrokerRemembersItsMount(t *testing.T) {
 	serving(t, restart()).stop(t)
 
 	must.Succeed(t, syscall.Unmount(point, syscall.MNT_DETACH))
-	restart().exits(t, exitFailed, "nothing is mounted at "+point, "kaas init --data-dir "+dir)
+	record := filepath.Join(home, ".local/state/kaas/mounts")
+	restart().exits(t, exitFailed, "nothing is mounted at "+point, record)
 	requireEmpty(t, point)
-	initialized(t, dir)
+	must.Succeed(t, os.Remove(record))
 	serving(t, restart()).stop(t)
 }
 

@@ -10,7 +10,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 )
 
@@ -39,22 +38,25 @@ func (t Table) Missing(path string) (string, error) {
 	}
 	path = resolve(path)
 	holder := deepest(mounted, path)
-	for _, source := range []struct{ file, says string }{
-		{t.Fstab, "which " + t.Fstab + " lists"},
-		{t.Recorded, "where an earlier start had its data"},
-	} {
-		expected, err := readPoints(source.file)
+	for _, file := range []string{t.Fstab, t.Recorded} {
+		expected, err := readPoints(file)
 		if err != nil {
 			return "", err
 		}
 		if point := deepest(expected, path); len(point) > len(holder) {
-			return fmt.Sprintf("nothing is mounted at %s, %s", point, source.says), nil
+			return fmt.Sprintf("nothing is mounted at %s, which %s lists", point, file), nil
 		}
 	}
 	return "", nil
 }
 
-// Record notes the mount point that holds path, unless that is the root.
+// RecordedType returns the type of the file system that held path at the last call of Record, or "".
+func (t Table) RecordedType(path string) (string, error) {
+	recorded, err := readPoints(t.Recorded)
+	return recorded[deepest(recorded, resolve(path))], err
+}
+
+// Record notes the mount point that holds path and its type, unless that is the root.
 func (t Table) Record(path string) error {
 	mounted, err := readPoints(t.Mounted)
 	if err != nil {
@@ -65,7 +67,7 @@ func (t Table) Record(path string) error {
 		return nil
 	}
 	recorded, err := readPoints(t.Recorded)
-	if err != nil || slices.Contains(recorded, point) {
+	if err != nil || recorded[point] == mounted[point] {
 		return err
 	}
 	if err := os.MkdirAll(filepath.Dir(t.Recorded), 0o700); err != nil {
@@ -76,13 +78,13 @@ func (t Table) Record(path string) error {
 		return err
 	}
 	// Brokers of one machine may append at the same time, so the line is one write.
-	_, err = file.WriteString("kaas " + escape(point) + " none\n")
+	_, err = file.WriteString("kaas " + escape(point) + " " + mounted[point] + "\n")
 	return errors.Join(err, file.Sync(), file.Close())
 }
 
-// readPoints returns the mount points in a file with the format of fstab(5). The trigger of an
-// automounter is no file system.
-func readPoints(file string) ([]string, error) {
+// readPoints returns the types of file systems by their mount points, from a file with the format of
+// fstab(5). The last line of a mount point counts. The trigger of an automounter is no file system.
+func readPoints(file string) (map[string]string, error) {
 	const pointField, typeField = 1, 2
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
@@ -90,23 +92,23 @@ func readPoints(file string) ([]string, error) {
 	} else if err != nil {
 		return nil, fmt.Errorf("read the mount points: %w", err)
 	}
-	var points []string
+	points := map[string]string{}
 	for line := range strings.Lines(string(text)) {
 		fields := strings.Fields(line)
 		if len(fields) <= typeField || strings.HasPrefix(fields[0], "#") || fields[typeField] == "autofs" {
 			continue
 		}
 		if point := unescape(fields[pointField]); filepath.IsAbs(point) {
-			points = append(points, filepath.Clean(point))
+			points[filepath.Clean(point)] = fields[typeField]
 		}
 	}
 	return points, nil
 }
 
 // deepest returns the longest of the points that is path or lies above it, and the root if none does.
-func deepest(points []string, path string) string {
+func deepest(points map[string]string, path string) string {
 	found := "/"
-	for _, point := range points {
+	for point := range points {
 		if len(point) > len(found) && strings.HasPrefix(path+"/", point+"/") {
 			found = point
 		}

@@ -55,8 +55,7 @@ func (o Options) findUnused() (paths []string, _ error) {
 	return paths, nil
 }
 
-// RefuseUnmounted keeps a command from filling a directory below a mount point of o.Mounts on which
-// nothing is mounted.
+// RefuseUnmounted refuses a directory below a mount point of o.Mounts on which nothing is mounted.
 func (o Options) RefuseUnmounted(path string) error {
 	missing, err := o.Mounts.Missing(path)
 	if err != nil || missing == "" {

@@ -1,6 +1,7 @@
 package stores
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,10 +18,12 @@ import (
 )
 
 // A file system that is not mounted leaves an empty or a missing directory, and so does a new cluster.
-// A broker begins to use a directory without data of kaas only if nothing suggests a missing mount:
+// A broker never uses a directory below a mount point of this machine on which nothing is mounted,
+// because its files can only be older than the mount. It begins to use a directory without data of kaas
+// only if nothing else suggests a missing mount:
 //
 //   - No other directory of the broker shows that this one has been in use.
-//   - It is not below a mount point of this machine on which nothing is mounted.
+//   - It is on a shared file system, if an earlier start found it on one.
 //   - With a node id, it is on a shared file system. If the data directory is local, the cluster has
 //     one machine, and its other directories may be local too.
 //
@@ -100,6 +103,9 @@ func (d directory) String() string {
 
 // admitDirectories refuses a start that would take a missing mount for a new directory.
 func (o Options) admitDirectories(ctx context.Context) error {
+	if err := cmp.Or(o.RefuseUnmounted(o.Config.DataDir), o.RefuseUnmounted(o.Config.ClusterDir)); err != nil {
+		return err
+	}
 	doubt, err := o.findDoubt()
 	if err != nil || doubt == "" {
 		return err
@@ -184,16 +190,16 @@ func (o Options) doubtDataOfCluster() (string, error) {
 // doubt says why a directory that is not used may be a missing mount, or returns "". others says that
 // the brokers of a cluster may run on other machines.
 func (o Options) doubt(d directory, others bool) (string, error) {
-	if d.has(InitName) {
+	if d.has(InitName) || isShared(d.mount) {
 		return "", nil
 	}
-	missing, err := o.Mounts.Missing(d.path)
+	recorded, err := o.Mounts.RecordedType(d.path)
 	switch {
 	case err != nil:
 		return "", err
-	case missing != "":
-		return fmt.Sprintf("%s, and %s", d, missing), nil
-	case o.Config.Mode == config.ModeCluster && others && !isShared(d.mount):
+	case isSharedType(recorded):
+		return fmt.Sprintf("%s, and is on %s, but an earlier start found it on %s", d, d.mount.Name(), recorded), nil
+	case o.Config.Mode == config.ModeCluster && others:
 		return fmt.Sprintf("%s, and is not on a shared file system but on %s", d, d.mount.Name()), nil
 	}
 	return "", nil
@@ -207,6 +213,9 @@ func (s *Stores) admitNewVolume(v config.Volume) error {
 	}
 	d, err := o.OpenFS.examine("directory", v.Path)
 	if err != nil || d.isUsed() {
+		return err
+	}
+	if err := o.RefuseUnmounted(v.Path); err != nil {
 		return err
 	}
 	data := s.fileSystems.mounts.describe(mountedVolume{assignment.DefaultVolume, o.Config.DataDir})
@@ -231,8 +240,10 @@ var sharedTypes = []string{
 }
 
 // isShared is false for the root file system: a missing mount leaves a directory on that, whatever its type.
-func isShared(m vfs.Mount) bool {
-	return m.Point != "/" && (slices.Contains(sharedTypes, m.Type) || strings.HasPrefix(m.Type, "fuse."))
+func isShared(m vfs.Mount) bool { return m.Point != "/" && isSharedType(m.Type) }
+
+func isSharedType(name string) bool {
+	return slices.Contains(sharedTypes, name) || strings.HasPrefix(name, "fuse.")
 }
 
 // recordMounts lets a later start tell that the file system of a directory is not mounted.

@@ -62,7 +62,7 @@ func (m machine) options(flags string) stores.Options {
 		}
 		return describedFS{disk, vfs.Description{Mount: mount, Check: vfs.CheckStatx}}, nil
 	}
-	return stores.Options{Config: c, OpenFS: open, Mounts: mountpoints.Table{Mounted: m.root + "/mounts", Fstab: m.root + "/fstab"}}
+	return stores.Options{Config: c, OpenFS: open, Mounts: mountpoints.Table{Mounted: m.root + "/mounts", Fstab: m.root + "/fstab", Recorded: m.root + "/recorded"}}
 }
 
 func (m machine) start(o stores.Options) error {
@@ -162,6 +162,42 @@ func TestMountOfFstabIsRequired(t *testing.T) {
 			t.Errorf("%s: Init returns %v, and leaves %q", flags, err, m.files())
 		}
 	}
+}
+
+// Files that were written before the share was first mounted stay below its mount point.
+func TestFilesBelowAMountPointDoNotReplaceTheMount(t *testing.T) {
+	for name, prepare := range map[string]func(machine, stores.Options) error{
+		"a mark": func(_ machine, o stores.Options) error {
+			_, err := stores.Init(o)
+			return err
+		},
+		"a cluster": machine.start,
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newMachine(t)
+			o := m.options("--data-dir @listed/kaas")
+			before := o
+			before.Mounts.Fstab = ""
+			must.Succeed(t, prepare(m, before))
+			m.refused(o, stores.ErrNotMounted, "nothing is mounted at @listed")
+		})
+	}
+}
+
+// In a container, the host's bare mount point is a mounted file system.
+func TestNoClusterIsCreatedWhereAShareWasMounted(t *testing.T) {
+	m := newMachine(t)
+	o := m.options("--data-dir @bare")
+	mount := func(kind string) {
+		must.Succeed(t, os.WriteFile(o.Mounts.Mounted, []byte("/dev/vda / ext4 rw 0 0\nhost "+m.root+"/bare "+kind+" rw 0 0\n"), 0o600))
+	}
+	mount("nfs4")
+	must.Succeed(t, o.Mounts.Record(o.Config.DataDir))
+	mount("ext4")
+	m.refused(o, stores.ErrNotMounted, "an earlier start found it on nfs4", "kaas init")
+	_, err := stores.Init(o)
+	must.Succeed(t, err)
+	must.Succeed(t, m.start(o))
 }
 
 func TestPlatformDecidesInPlaceOfInit(t *testing.T) {
