@@ -11,8 +11,8 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/ledger"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/bothacks"
-	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
 // load is clients that keep a broker busy through whatever happens to it, and tell the ledger what

@@ -14,9 +14,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/ledger"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/bothacks"
-	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
 // How soon a client tries again, and how long it waits for an answer beside what the request itself

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/ledger"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -25,22 +25,22 @@ var session = harness.ScaleTimeout(8 * time.Second)
 type group struct {
 	faultRun *faultRun
 	name     string
+	commits  *ledger.Commits
 
-	mu        sync.Mutex
-	seen      []map[int64]bool // by partition and offset
-	committed []int64          // by partition: the highest that any client has seen
-	answered  map[string]bool  // by the metadata of an attempt to commit
+	mu   sync.Mutex
+	seen []map[int64]bool // by partition and offset
 }
 
 // consume has two members read a topic and commit what they have read.
 func (l *faultRun) consume(ctx context.Context, topic string) *group {
-	g := &group{faultRun: l, name: topic + "-readers", committed: make([]int64, partitions), answered: map[string]bool{}}
+	g := &group{faultRun: l, name: topic + "-readers"}
+	g.commits = ledger.NewCommits(func(format string, arguments ...any) { l.t.Errorf(g.name+": "+format, arguments...) })
 	for range partitions {
 		g.seen = append(g.seen, map[int64]bool{})
 	}
 	w := l.add("group")
 	for number := range 2 {
-		attempts := &commitAttempts{member: number}
+		attempts := &ledger.Attempts{Member: number}
 		// A rebalance between a poll and its commit would let the client leave partitions out of
 		// the commit, or send their offsets after another member has had them.
 		member := connect(l.t, l.cluster.Bootstrap(), kgo.ConsumerGroup(g.name), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit(),
@@ -56,9 +56,9 @@ func (l *faultRun) consume(ctx context.Context, topic string) *group {
 				}
 				offsets := member.UncommittedOffsets()
 				committing, cancel := context.WithTimeout(context.Background(), waitTimeout)
-				err := member.CommitUncommittedOffsets(kgo.PreCommitFnContext(committing, attempts.prepare))
+				err := member.CommitUncommittedOffsets(kgo.PreCommitFnContext(committing, attempts.Prepare))
 				cancel()
-				g.noteCommit(attempts.last(), offsets[topic], err)
+				g.noteCommit(attempts.Last(), offsets[topic], err)
 				if err != nil {
 					l.reached("member of a group", err)
 					continue
@@ -77,49 +77,6 @@ func (l *faultRun) consume(ctx context.Context, topic string) *group {
 	return g
 }
 
-// commitAttempts gives each OffsetCommit that a member sends its own metadata, also each one that
-// the client repeats by itself.
-type commitAttempts struct {
-	member int
-
-	mu       sync.Mutex
-	count    int
-	metadata *string // of the next attempt; the request under way points to it
-	sent     string
-}
-
-func (a *commitAttempts) prepare(request *kmsg.OffsetCommitRequest) error {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.metadata = new(a.nextLocked())
-	for _, topic := range request.Topics {
-		for i := range topic.Partitions {
-			topic.Partitions[i].Metadata = a.metadata
-		}
-	}
-	return nil
-}
-
-// OnBrokerWrite runs after the client has encoded a request, and before it can repeat it.
-func (a *commitAttempts) OnBrokerWrite(_ kgo.BrokerMetadata, key int16, _ int, _, _ time.Duration, _ error) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if key == kmsg.OffsetCommit.Int16() {
-		a.sent, *a.metadata = *a.metadata, a.nextLocked()
-	}
-}
-
-func (a *commitAttempts) nextLocked() string {
-	a.count++
-	return fmt.Sprintf("attempt %d of member %d", a.count, a.member)
-}
-
-func (a *commitAttempts) last() string {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.sent
-}
-
 func (g *group) read(r *kgo.Record) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -127,45 +84,25 @@ func (g *group) read(r *kgo.Record) {
 }
 
 func (g *group) noteCommit(attempt string, offsets map[int32]kgo.EpochOffset, err error) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if err != nil {
-		if _, refused := errors.AsType[*kerr.Error](err); refused {
-			g.answered[attempt] = true
-		}
-		return
-	}
-	g.answered[attempt] = true
-	for partition, offset := range offsets {
-		g.committed[partition] = max(g.committed[partition], offset.Offset)
+	if _, refused := errors.AsType[*kerr.Error](err); refused {
+		g.commits.Answer(attempt, nil)
+	} else if err == nil {
+		g.commits.Answer(attempt, offsets)
 	}
 }
 
 // ask wants the coordinator to return no offset below those that were known before the request.
-//
-// The exception is an attempt that its client has abandoned. As in Kafka, it can arrive on its old
-// connection after a later commit. The loss of a commit would show the acknowledged one before it.
 func (g *group) ask(ctx context.Context, client *kgo.Client) {
-	g.mu.Lock()
-	floor := slices.Clone(g.committed)
-	g.mu.Unlock()
+	floor := g.commits.Highest()
 	commits, ok := fetchCommits(ctx, client, g.name)
 	if !ok {
 		return
 	}
-	byPartition := make([]kmsg.OffsetFetchResponseGroupTopicPartition, partitions)
+	fetched := map[int32]ledger.Commit{}
 	for p, commit := range commits {
-		byPartition[p.partition] = commit
+		fetched[p.partition] = ledger.Commit{Offset: commit.Offset, Attempt: *cmp.Or(commit.Metadata, new(""))}
 	}
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	for partition, commit := range byPartition {
-		attempt := *cmp.Or(commit.Metadata, new(""))
-		if commit.Offset < floor[partition] && (attempt == "" || g.answered[attempt]) {
-			g.faultRun.t.Errorf("%s: partition %d is committed up to %d by %q, it was %d before", g.name, partition, commit.Offset, attempt, floor[partition])
-		}
-		g.committed[partition] = max(g.committed[partition], commit.Offset)
-	}
+	g.commits.Fetched(floor, fetched)
 }
 
 // fetchCommits fetches all offsets of a group. It returns false after any error.
@@ -195,9 +132,11 @@ func fetchCommits(ctx context.Context, client *kgo.Client, group string) (map[to
 func (g *group) finish(ends []int64) {
 	g.faultRun.t.Helper()
 	g.faultRun.await("all records are committed", func() bool {
-		g.mu.Lock()
-		defer g.mu.Unlock()
-		return slices.Equal(g.committed, ends)
+		committed := make([]int64, partitions)
+		for partition, offset := range g.commits.Highest() {
+			committed[partition] = offset
+		}
+		return slices.Equal(committed, ends)
 	})
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
+	"github.com/kaas-rs/kaas/kaas-broker/ledger"
 )
 
 // timedLedger also measures how long each partition goes without an acknowledgement.

@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
+	"github.com/kaas-rs/kaas/kaas-broker/ledger"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/bothacks"
-	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
+	"github.com/kaas-rs/kaas/kaas-broker/ledger"
 )
 
 // These topics stay, so that what refers to them has to expire by itself.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/ledger"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
-	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
+	"github.com/kaas-rs/kaas/kaas-broker/ledger"
 )
 
 // observer reads the committed records of a topic as they come.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
+	"github.com/kaas-rs/kaas/kaas-broker/ledger"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
-	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
 // A dead client's delegations hold a takeover up until its lease ends.

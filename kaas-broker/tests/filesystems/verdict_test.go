@@ -5,8 +5,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/ledger"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
-	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
 // expectNoLoss ends the load, and reads the log through a broker.

@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/ledger"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
-	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
-	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
+	"github.com/kaas-rs/kaas/kaas-broker/ledger"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/mirrorcli"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )

@@ -3,7 +3,6 @@ package live
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -12,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/ledger"
 )
 
 // bootstrap is where clients inside of the cluster begin.
@@ -55,23 +56,35 @@ func (n *namespace) write(topic string, values ...string) {
 // read returns the values of all records of a topic, by partition.
 func (n *namespace) read(topic string) map[int32][]string {
 	n.t.Helper()
+	values := map[int32][]string{}
+	for partition, log := range n.records(topic) {
+		for _, r := range log {
+			values[partition] = append(values[partition], string(r.Value))
+		}
+	}
+	return values
+}
+
+// records returns all records of a topic, by partition.
+func (n *namespace) records(topic string) map[int32][]*kgo.Record {
+	n.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	client := n.client(kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchMaxWait(time.Second))
 	defer client.Close()
 	left := n.ends(ctx, client, topic)
-	values := map[int32][]string{}
-	for remaining(left, values) > 0 {
+	logs := map[int32][]*kgo.Record{}
+	for remaining(left, logs) > 0 {
 		fetches := client.PollFetches(ctx)
 		if err := ctx.Err(); err != nil {
-			n.t.Fatalf("read %s: %d records are missing after %s", topic, remaining(left, values), waitTimeout)
+			n.t.Fatalf("read %s: %d records are missing after %s", topic, remaining(left, logs), waitTimeout)
 		}
-		fetches.EachRecord(func(r *kgo.Record) { values[r.Partition] = append(values[r.Partition], string(r.Value)) })
+		fetches.EachRecord(func(r *kgo.Record) { logs[r.Partition] = append(logs[r.Partition], r) })
 	}
-	return values
+	return logs
 }
 
-func remaining(ends map[int32]int64, read map[int32][]string) (count int64) {
+func remaining(ends map[int32]int64, read map[int32][]*kgo.Record) (count int64) {
 	for partition, end := range ends {
 		count += end - int64(len(read[partition]))
 	}
@@ -135,6 +148,7 @@ type load struct {
 	n       *namespace
 	topic   string
 	sent    int
+	history *ledger.Ledger
 	acked   atomic.Int64
 	failed  atomic.Bool
 	read    atomic.Int64 // by a consumer group
@@ -147,18 +161,20 @@ type load struct {
 // application fails the test.
 func (n *namespace) startLoad(t *testing.T, topic string, options ...kgo.Opt) *load {
 	ctx, stop := context.WithCancel(context.Background())
-	l := &load{n: n, topic: topic, stopped: stop}
+	l := &load{n: n, topic: topic, history: ledger.New(topic, t.Errorf), stopped: stop}
 	client := n.client(append(options, kgo.DefaultProduceTopic(topic), kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))...)
 	l.work.Go(func() {
 		defer client.Close()
 		for ; ctx.Err() == nil; l.sent++ {
-			client.Produce(context.Background(), kgo.StringRecord(fmt.Sprint(l.sent)), func(r *kgo.Record, err error) {
+			stamp := ledger.Stamp{Number: l.sent}
+			client.Produce(context.Background(), kgo.StringRecord(stamp.String()), func(r *kgo.Record, err error) {
 				if err != nil {
 					if l.failed.CompareAndSwap(false, true) { // one tells enough
 						t.Errorf("record %s of the load: %v", r.Value, err)
 					}
 					return
 				}
+				l.history.Acknowledge(r.Partition, r.Offset, stamp)
 				l.acked.Add(1)
 			})
 			time.Sleep(2 * time.Millisecond)
@@ -224,32 +240,14 @@ func (l *load) end() {
 	l.n.t.Helper()
 	l.stopped()
 	l.work.Wait()
-	seen := make([]int, l.sent)
-	for partition, values := range l.n.read(l.topic) {
-		last := -1
-		for offset, v := range values {
-			var number int
-			if _, err := fmt.Sscan(v, &number); err != nil || number >= l.sent {
-				l.n.t.Fatalf("partition %d offset %d holds %q", partition, offset, v)
-			}
-			if number <= last {
-				l.n.t.Errorf("partition %d offset %d: record %d after record %d", partition, offset, number, last)
-			}
-			last = number
-			seen[number]++
+	var logs [][]*kgo.Record
+	for partition, log := range l.n.records(l.topic) {
+		for len(logs) <= int(partition) {
+			logs = append(logs, nil)
 		}
+		logs[partition] = log
 	}
-	missing, doubled := 0, 0
-	for _, count := range seen {
-		switch {
-		case count == 0:
-			missing++
-		case count > 1:
-			doubled++
-		}
-	}
-	if missing+doubled > 0 {
-		l.n.t.Errorf("of %d records %d are missing and %d are there twice", l.sent, missing, doubled)
-	}
-	l.n.t.Logf("%d records, each is there once", l.sent)
+	l.history.Expect(ledger.Transaction{}, l.sent, ledger.Committed)
+	l.history.Check(logs, ledger.Rules{})
+	l.n.t.Logf("%d records, violations: %v", l.sent, l.history.Violations())
 }

@@ -66,6 +66,8 @@ func TestViolations(t *testing.T) {
 		"open but visible":           {also: two(Open), log: a, want: found{Visible: 1}},
 		"in doubt and invisible":     {also: two(InDoubt)},
 		"in doubt and half visible":  {also: two(InDoubt), log: b, want: found{Lost: 1}},
+		"torn transaction":           {also: func(l *Ledger) { l.Expect(Transaction{1, 1}, 2, InDoubt) }, log: "1/1/0", want: found{Torn: 1, Lost: 1}},
+		"torn value":                 {log: a + "1/0/1x", rules: Rules{Value: func(s Stamp) []byte { return []byte(s.String()) }}, want: found{Torn: 1}},
 		"high watermark goes back":   {also: fetched(kgo.FetchPartition{HighWatermark: 2}, kgo.FetchPartition{HighWatermark: 1}), want: found{Lost: 1}},
 		"truncated under a consumer": {also: fetched(kgo.FetchPartition{Err: kerr.OffsetOutOfRange}, kgo.FetchPartition{Err: &kgo.ErrDataLoss{}}), want: found{Lost: 2}},
 	} {
@@ -92,5 +94,18 @@ func TestOffsetGoesBackDespiteGaps(t *testing.T) {
 	l.Check([][]*kgo.Record{append(records("- 1/0/0"), records("1/0/1")...)}, Rules{Gaps: AnyPartition})
 	if got := l.Violations(); got[Broken] != 1 {
 		t.Errorf("found %v", got)
+	}
+}
+
+func TestMissingCountsEachRecordOnce(t *testing.T) {
+	l := New("topic", t.Logf)
+	for number, offset := range []int64{0, 1, 1, 1, 2} {
+		l.Acknowledge(0, offset, Stamp{Number: number})
+	}
+	log := records("0/0/0 0/0/2")
+	l.Read(log[1])
+	l.Check([][]*kgo.Record{log}, Rules{})
+	if got := l.Missing(); got != 3 {
+		t.Errorf("%d records are missing, want 3", got)
 	}
 }

@@ -1,5 +1,6 @@
 // Package ledger records the responses that clients got for the records of one topic, and compares
-// that with the log at the end of a test. All methods are safe for concurrent use.
+// that with the log. It is the checker of kaas drill and of the project's own tests, and works with
+// any Kafka. All methods are safe for concurrent use.
 package ledger
 
 import (
@@ -37,6 +38,7 @@ const (
 	Reordered Kind = "reordered"
 	Visible   Kind = "visible" // a record that no reader may get
 	Broken    Kind = "broken"  // a gap, an offset that goes back, or a value that is no stamp
+	Torn      Kind = "torn"    // a part of a transaction, or a value that differs from what was sent
 )
 
 // Transaction identifies a transaction of a producer.
@@ -63,6 +65,12 @@ type position struct {
 	offset    int64
 }
 
+// entry is a record that a client was told of.
+type entry struct {
+	at    position
+	stamp Stamp
+}
+
 type span struct {
 	first, last int64
 	why         string
@@ -75,6 +83,8 @@ type Ledger struct {
 
 	mu           sync.Mutex
 	observed     map[position]Stamp // by an acknowledgement or a fetch
+	contradicted []entry            // by a later entry of observed
+	missing      map[Stamp]bool
 	absent       map[int32][]span
 	transactions map[Transaction]transaction
 	acks         int
@@ -85,7 +95,8 @@ type Ledger struct {
 func New(topic string, report func(format string, arguments ...any)) *Ledger {
 	return &Ledger{
 		topic: topic, report: report,
-		observed: map[position]Stamp{}, absent: map[int32][]span{}, transactions: map[Transaction]transaction{}, violations: map[Kind]int{},
+		observed: map[position]Stamp{}, missing: map[Stamp]bool{}, absent: map[int32][]span{},
+		transactions: map[Transaction]transaction{}, violations: map[Kind]int{},
 	}
 }
 
@@ -149,6 +160,13 @@ func (l *Ledger) Acks() int {
 	return l.acks
 }
 
+// Missing counts the records that Check has not found where a client was told.
+func (l *Ledger) Missing() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.missing)
+}
+
 // Violations counts the violations so far, also those that were not reported.
 func (l *Ledger) Violations() map[Kind]int {
 	l.mu.Lock()
@@ -174,6 +192,7 @@ func (p position) String() string {
 func (l *Ledger) tellLocked(at position, s Stamp) {
 	if before, known := l.observed[at]; known && before != s {
 		l.violatedLockedf(Misplaced, "%v: clients were told both %v and %v", at, before, s)
+		l.contradicted = append(l.contradicted, entry{at, before})
 	}
 	l.observed[at] = s
 }

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"bytes"
 	"cmp"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -31,6 +32,8 @@ type Rules struct {
 	// record must still be unique and in order among those before it, but other records may then
 	// repeat it or precede it.
 	Stranded func(*kgo.Record) bool
+	// Value returns the whole value that was sent with a stamp.
+	Value func(Stamp) []byte
 }
 
 // AnyPartition is for [Rules.Gaps].
@@ -55,18 +58,38 @@ func (l *Ledger) Check(logs [][]*kgo.Record, rules Rules) {
 			l.violatedLockedf(Misplaced, "%v holds %v, which was sent to another partition", at, s)
 		}
 	}
+	l.checkTransactions(visible)
+	l.checkObserved(stored, rules)
+}
+
+// checkTransactions takes the number of visible records of each transaction.
+func (l *Ledger) checkTransactions(visible map[Transaction]int) {
 	for id, t := range l.transactions {
-		if count := visible[id]; count > t.records {
+		count := visible[id]
+		if id.Number != 0 && 0 < count && count < t.records {
+			l.violatedLockedf(Torn, "only %d of the %d records of transaction %v are visible", count, t.records, id)
+		}
+		if count > t.records {
 			l.violatedLockedf(Doubled, "transaction %v has %d records, %d were sent", id, count, t.records)
 		} else if count < t.records && (t.outcome == Committed || t.outcome == InDoubt && count > 0) {
 			l.violatedLockedf(Lost, "transaction %v has %d of %d records", id, count, t.records)
 		}
 	}
+}
+
+func (l *Ledger) checkObserved(stored map[position]Stamp, rules Rules) {
 	for at, observed := range l.observed {
 		if s, found := stored[at]; found && s != observed {
 			l.violatedLockedf(Misplaced, "%v holds %v, a client was told %v", at, s, observed)
+			l.missing[observed] = true
 		} else if !found && (rules.Excused == nil || !rules.Excused(at.partition, at.offset)) {
 			l.violatedLockedf(Lost, "%v is missing, a client was told %v", at, observed)
+			l.missing[observed] = true
+		}
+	}
+	for _, e := range l.contradicted {
+		if s, found := stored[e.at]; !found || s != e.stamp {
+			l.missing[e.stamp] = true
 		}
 	}
 }
@@ -103,6 +126,9 @@ func (l *Ledger) checkOrder(partition int32, log []*kgo.Record, rules Rules, sto
 		}
 		at, order := position{partition, r.Offset}, Idempotent
 		stored[at] = s
+		if rules.Value != nil && !bytes.Equal(r.Value, rules.Value(s)) {
+			l.violatedLockedf(Torn, "%v holds %v with other bytes than were sent", at, s)
+		}
 		if rules.Order != nil {
 			order = rules.Order(s.Producer)
 		}
