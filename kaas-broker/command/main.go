@@ -36,7 +36,7 @@ func Main(args, environ []string, stdin io.Reader, stdout, stderr io.Writer, pla
 	if cli.Handles(args) {
 		return cli.Run(args, cli.Process{
 			Environ: environ, Stdin: stdin, Stdout: stdout, Stderr: stderr, Version: version(), Commit: stampedCommit,
-			OpenRemoteStore: platform.remoteOpener(), Mounts: mountpoints.OfMachine(""),
+			OpenRemoteStore: platform.remoteOpener(), Mounts: mountpoints.OfMachine(""), Telemetry: platform.canaryTelemetry(stderr),
 			ActAsBroker: func(c *config.Config) (zerolog.Logger, error) {
 				if c.Storage.GroupAccess {
 					unmaskGroup()

@@ -2,13 +2,16 @@ package command
 
 import (
 	"context"
+	"io"
 	"net/http"
 
+	"github.com/rs/zerolog"
 	"go.opentelemetry.io/otel/metric"
 	"go.opentelemetry.io/otel/trace"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remotestore"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 )
@@ -26,7 +29,7 @@ type Telemetry interface {
 }
 
 // Platform is what runs brokers, where that is more than a machine, such as Kubernetes. Fields that
-// are nil do nothing. Subcommands use only OpenRemoteStore.
+// are nil do nothing. Subcommands use only OpenRemoteStore and CanaryTelemetry.
 type Platform struct {
 	// Environ returns the variables from which the broker's configuration is read, in the form of
 	// os.Environ: those of the process, completed by what the platform knows, such as the node id.
@@ -38,6 +41,8 @@ type Platform struct {
 	// Telemetry returns the way of metrics and traces out of the process, for a broker with these
 	// options. An error ends the program as one of broker.Open does. nil: there are none.
 	Telemetry func(ctx context.Context, o *broker.Options) (Telemetry, error)
+	// CanaryTelemetry is Telemetry for kaas drill --forever, which fails without it.
+	CanaryTelemetry func(ctx context.Context, version string, log zerolog.Logger) (Telemetry, error)
 	// Waiting works while the broker cannot be opened because a volume is full; reason says so. Its
 	// ctx ends before the next attempt, and the program waits for its return.
 	Waiting func(ctx context.Context, reason func() error)
@@ -55,6 +60,19 @@ func (p *Platform) remoteOpener() remotestore.Opener {
 		return nil
 	}
 	return p.OpenRemoteStore
+}
+
+func (p *Platform) canaryTelemetry(stderr io.Writer) func(context.Context) (cli.Telemetry, error) {
+	if p == nil || p.CanaryTelemetry == nil {
+		return nil
+	}
+	return func(ctx context.Context) (cli.Telemetry, error) {
+		log, err := newLogger(config.Log{Level: "warn", Format: "text"}, stderr)
+		if err != nil {
+			return nil, err
+		}
+		return p.CanaryTelemetry(ctx, version(), log)
+	}
 }
 
 // input says what the configuration is read from.

@@ -20,6 +20,7 @@ Usage: kaas [flags]
        kaas consume --topic NAME               print records
        kaas status                             show brokers, controller, volumes and problems
        kaas doctor                             check a cluster for production, or write a bug report
+       kaas drill                              test whether a live cluster loses anything when a broker fails
        kaas brokers                            list, drain, undrain and unregister brokers
        kaas topics                             list, describe, create, alter, delete and restore topics; delete records
        kaas groups                             list consumer groups, show their lag, reset offsets, delete them

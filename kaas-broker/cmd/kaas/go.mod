@@ -11,6 +11,7 @@ require (
 	github.com/kaas-rs/kaas/kaas-s3 v0.0.0-20270108142941-b696d68bdabc
 	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270108142941-b696d68bdabc
 	github.com/kaas-rs/kaas/kaas-telemetry v0.0.0-20270108142941-b696d68bdabc
+	github.com/rs/zerolog v1.36.0
 	github.com/twmb/franz-go v1.22.6
 	github.com/twmb/franz-go/pkg/kmsg v1.15.3
 	go.opentelemetry.io/otel v1.48.0
@@ -90,7 +91,6 @@ require (
 	github.com/prometheus/common v0.74.0 // indirect
 	github.com/prometheus/otlptranslator v1.0.0 // indirect
 	github.com/prometheus/procfs v0.23.0 // indirect
-	github.com/rs/zerolog v1.36.0 // indirect
 	github.com/spf13/cobra v1.10.2 // indirect
 	github.com/spf13/pflag v1.1.0 // indirect
 	github.com/twmb/franz-go/pkg/kadm v1.20.1 // indirect

@@ -13,6 +13,7 @@ import (
 	"context"
 	"os"
 
+	"github.com/rs/zerolog"
 	"go.opentelemetry.io/otel"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
@@ -25,6 +26,7 @@ func main() {
 	environ := os.Environ()
 	p := platform(environ)
 	p.OpenRemoteStore = s3.Open
+	p.CanaryTelemetry = exportCanary
 	os.Exit(command.Main(os.Args[1:], environ, os.Stdin, os.Stdout, os.Stderr, p))
 }
 
@@ -37,7 +39,16 @@ func export(ctx context.Context, o *broker.Options) (command.Telemetry, error) {
 // id to process.
 func exportAs(ctx context.Context, o *broker.Options, process telemetry.Process) (command.Telemetry, error) {
 	process.Version, process.BrokerID = o.Version, o.Config.BrokerID
-	t, err := telemetry.New(ctx, telemetry.Options{Process: process, Logger: o.Logger, Runtime: true})
+	return startExporters(ctx, telemetry.Options{Process: process, Logger: o.Logger, Runtime: true})
+}
+
+// exportCanary starts the exporters for kaas drill --forever.
+func exportCanary(ctx context.Context, version string, log zerolog.Logger) (command.Telemetry, error) {
+	return startExporters(ctx, telemetry.Options{Process: telemetry.Process{Version: version, Component: "canary"}, Logger: log})
+}
+
+func startExporters(ctx context.Context, o telemetry.Options) (command.Telemetry, error) {
+	t, err := telemetry.New(ctx, o)
 	if err != nil {
 		return nil, err
 	}

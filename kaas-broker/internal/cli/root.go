@@ -36,6 +36,8 @@ type Process struct {
 	ActAsBroker func(c *config.Config) (zerolog.Logger, error)
 	// OpenRemoteStore may be nil.
 	OpenRemoteStore remotestore.Opener
+	// Telemetry starts the export of metrics, for kaas drill --forever. It may be nil.
+	Telemetry func(ctx context.Context) (Telemetry, error)
 	// Context replaces the handling of signals: its end interrupts the command. It may be nil.
 	Context context.Context
 	// Dial replaces TCP, for a network in memory without TLS. It may be nil.
@@ -78,7 +80,7 @@ func newRoot(p *Process) *cobra.Command {
 		explainFullVolume(p, statusCommand(p)), brokersCommand(p), topicsCommand(p), groupsCommand(p), transactionsCommand(p),
 		aclsCommand(p), quotasCommand(p), configCommand(p), mirrorCommand(p), snapshotsCommand(p), formatLevelCommand(p),
 		moveClusterDirCommand(p), repairVolumesCommand(p), repairPartitionCommand(p), freeSpaceCommand(p), checkStorageCommand(p),
-		initCommand(p), rotateKeysCommand(p), backupsCommand(p), doctorCommand(p), versionCommand(p), completionCommand(p),
+		initCommand(p), rotateKeysCommand(p), backupsCommand(p), doctorCommand(p), drillCommand(p), versionCommand(p), completionCommand(p),
 	)
 	root.SetFlagErrorFunc(flagError)
 	addHelp(root)
