@@ -352,7 +352,7 @@ observability:
     labels: {}
     # Labels of every alert, for Alertmanager's routes, such as {team: streaming}.
     ruleLabels: {}
-    # Changes to single alerts, by their names in rules/kaas.yaml. threshold replaces the number at
+    # Changes to single alerts, by their names in the folder rules. threshold replaces the number at
     # the end of the alert's expression.
     #   KaasVolumeAlmostFull: {threshold: 0.2, for: 5m, labels: {severity: critical}}
     #   KaasRecordsRewritten: {enabled: false}
@@ -365,6 +365,8 @@ observability:
     brokers: ""
     # Matchers for the operator's series.
     operator: ""
+    # Matchers for the canary's series.
+    canary: ""
   # A Grafana dashboard in a ConfigMap.
   dashboard:
     # Whether the chart creates the ConfigMap.
@@ -618,6 +620,17 @@ jobs:
   podLabels: {}
   # Additional annotations of their pods, such as one that turns off a sidecar.
   podAnnotations: {}
+
+# A pod that runs `kaas drill --forever`, and its alerts. See docs/operate/canary.md.
+canary:
+  # Whether the chart runs it. Where clients authenticate, it needs the KafkaUser RELEASE-canary-login.
+  enabled: false
+  # Additional labels of its pod.
+  podLabels: {}
+  # Additional annotations of its pod.
+  podAnnotations: {}
+  # Its resources. Empty: those of test.resources.
+  resources: {}
 
 test:
   # `helm test` also measures the speed of each shared volume. That loads it fully for about a minute.

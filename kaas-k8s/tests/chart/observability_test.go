@@ -40,7 +40,7 @@ func TestAlertRules(t *testing.T) {
 	nightlyWithHelm3(t)
 	t.Parallel()
 	promtool := findPromtool(t)
-	for _, arguments := range [][]string{{"check", "rules", rulesFile}, {"test", "rules", "testdata/rules/alerts.yaml", "testdata/rules/days.yaml", "testdata/rules/applications.yaml"}} {
+	for _, arguments := range [][]string{{"check", "rules", rulesFile}, {"test", "rules", "testdata/rules/alerts.yaml", "testdata/rules/days.yaml", "testdata/rules/applications.yaml", "testdata/rules/canary.yaml"}} {
 		if output, err := exec.CommandContext(t.Context(), promtool, arguments...).CombinedOutput(); err != nil {
 			t.Errorf("promtool %s: %v\n%s", strings.Join(arguments, " "), err, output)
 		}

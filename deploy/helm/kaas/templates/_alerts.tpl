@@ -4,7 +4,7 @@
 {{- end -}}
 
 {{/*
-seriesSelectors gives the matchers of PromQL for this release's series, as {brokers, operator}. The PodMonitors and OTLP
+seriesSelectors gives the matchers of PromQL for this release's series, as {brokers, operator, canary}. The PodMonitors and OTLP
 name a job after the release. Any other scrape is known only by its pods.
 */}}
 {{- define "kaas.seriesSelectors" -}}
@@ -14,11 +14,17 @@ name a job after the release. Any other scrape is known only by its pods.
 {{- $operator := include "kaas.operatorName" . -}}
 {{- $own := dict "brokers" (printf `job="%s/%s"` $namespace $brokers) "operator" (printf `job="%s/%s"` $namespace $operator) -}}
 {{- if not (or $values.podMonitor.enabled $values.otlp.metrics.endpoint) -}}
-{{- /* Kubernetes cuts the name of a Deployment's pod to 58 characters, before its random part. */ -}}
-{{- $pods := printf "%s[a-z0-9]*-?[a-z0-9]{5}" (printf "%s-" $operator | trunc 58) -}}
-{{- $own = dict "brokers" (printf `namespace=%q, pod=~"%s-[0-9]+"` $namespace $brokers) "operator" (printf `namespace=%q, pod=~%q` $namespace $pods) -}}
+{{- $own = dict "brokers" (printf `namespace=%q, pod=~"%s-[0-9]+"` $namespace $brokers) "operator" (include "kaas.podsSelector" (list . $operator)) -}}
 {{- end -}}
+{{- $canary := include "kaas.canaryName" . -}}
+{{- $_ := set $own "canary" (ternary (printf `job="%s/%s"` $namespace $canary) (include "kaas.podsSelector" (list . $canary)) (eq true $values.podMonitor.enabled)) -}}
 {{- merge dict (default dict $values.selectors) $own | toYaml -}}
+{{- end -}}
+
+{{/* podsSelector takes (list $ DEPLOYMENT). Kubernetes cuts the name of such a pod to 58 characters, before its random part. */}}
+{{- define "kaas.podsSelector" -}}
+{{- $pods := printf "%s[a-z0-9]*-?[a-z0-9]{5}" (printf "%s-" (index . 1) | trunc 58) -}}
+{{- printf `namespace=%q, pod=~%q` (index . 0).Release.Namespace $pods -}}
 {{- end -}}
 
 {{/* limitQuery takes (list QUERY SELECTORS), and adds to each metric the matchers of its source. */}}
@@ -32,14 +38,23 @@ name a job after the release. Any other scrape is known only by its pods.
 {{- replace ", }" "}" $query -}}
 {{- end -}}
 
-{{/* rules is rules/kaas.yaml for this release alone, with the changes of observability.alerts. */}}
+{{/* ruleFile takes (list $ CANARY), and gives the groups of rules/kaas.yaml, with those of the canary if CANARY is true. */}}
+{{- define "kaas.ruleFile" -}}
+{{- $files := (index . 0).Files -}}
+{{- $groups := ($files.Get "rules/kaas.yaml" | fromYaml).groups -}}
+{{- if index . 1 }}{{ $groups = concat $groups ($files.Get "rules/canary.yaml" | fromYaml).groups }}{{ end -}}
+{{- dict "groups" $groups | toYaml -}}
+{{- end -}}
+
+{{/* rules is ruleFile for this release alone, with the changes of observability.alerts. */}}
 {{- define "kaas.rules" -}}
 {{- $values := .Values.observability.alerts -}}
-{{- $file := .Files.Get "rules/kaas.yaml" | replace "runbook_url: docs/" (print "runbook_url: " (include "kaas.manual" .)) | fromYaml -}}
+{{- $file := include "kaas.ruleFile" (list . (.Values.canary).enabled) | replace "runbook_url: docs/" (print "runbook_url: " (include "kaas.manual" .)) | fromYaml -}}
 {{- $release := printf "%s/%s" .Release.Namespace (include "kaas.fullname" .) -}}
 {{- $selectors := set (include "kaas.seriesSelectors" . | fromYaml) "recorded" (printf "kaas_release=%q" $release) -}}
 {{- range $group := $file.groups -}}
 {{- $rules := list -}}
+{{- $sources := ternary (merge (dict "brokers" $selectors.canary) $selectors) $selectors (eq .name "kaas.canary") -}}
 {{- range $rule := .rules -}}
 {{- $change := get (default dict $values.rules) (default "" .alert) | default dict -}}
 {{- if .alert -}}
@@ -55,7 +70,7 @@ name a job after the release. Any other scrape is known only by its pods.
 {{- $none := "max by (job, namespace) (kaas_controller) unless on (job, namespace) kaas_backup_last_timestamp_seconds" -}}
 {{- $_ := set $rule "expr" (printf "(%s)\nor %s" $none .expr) -}}
 {{- end -}}
-{{- $_ := set $rule "expr" (include "kaas.limitQuery" (list .expr $selectors)) -}}
+{{- $_ := set $rule "expr" (include "kaas.limitQuery" (list .expr $sources)) -}}
 {{- $_ := set $rule "labels" (merge (dict "kaas_release" $release) (default dict .labels)) -}}
 {{- if ne $change.enabled false }}{{ $rules = append $rules $rule }}{{ end -}}
 {{- end -}}
@@ -81,7 +96,7 @@ name a job after the release. Any other scrape is known only by its pods.
 
 {{- define "kaas.checkAlerts" -}}
 {{- $expressions := dict -}}
-{{- range (.Files.Get "rules/kaas.yaml" | fromYaml).groups -}}
+{{- range (include "kaas.ruleFile" (list . true) | fromYaml).groups -}}
 {{- range .rules }}{{ if .alert }}{{ $_ := set $expressions .alert .expr }}{{ end }}{{ end -}}
 {{- end -}}
 {{- $names := keys $expressions | sortAlpha -}}

@@ -25,6 +25,7 @@ pod's spec, but not in a Secret. So a value that refers to a variable stays in t
 {{- define "kaas.namedSecrets" -}}
 {{- $name := include "kaas.fullname" . -}}
 {{- $names := concat (list (print $name "-test-login") (print $name "-backup-login")) (default list (.Values.mirrors).secrets) -}}
+{{- if (.Values.canary).enabled }}{{ $names = append $names (print $name "-canary-login") }}{{ end -}}
 {{- range .Values.imagePullSecrets }}{{ $names = append $names .name }}{{ end -}}
 {{- $listeners := (include "kaas.listeners" . | fromYaml).listeners -}}
 {{- range $listeners }}{{ $names = append $names .secret }}{{ end -}}

@@ -4,6 +4,9 @@
 {{- if ne $.Values.operator.enabled false }}
 {{- $monitors = append $monitors (dict "name" "kaas.operatorName" "selector" "kaas.operatorSelectorLabels" "port" "metrics") }}
 {{- end }}
+{{- if ($.Values.canary).enabled }}
+{{- $monitors = append $monitors (dict "name" "kaas.canaryName" "selector" "kaas.canarySelectorLabels" "port" "metrics") }}
+{{- end }}
 {{- $labels := .labels }}
 {{- range $monitors }}
 ---
