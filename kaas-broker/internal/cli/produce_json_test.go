@@ -24,6 +24,9 @@ func TestProduceStopsAtAnInvalidLineOfJSON(t *testing.T) {
 		{`{"valueBase64":"?"}`, "valueBase64: illegal"},
 		{"{\"value\":\"\xe9\"}", "not UTF-8"},
 		{`{"value":"\udc80"}`, "unpaired surrogate"},
+		{`{"value":"\ud83dx"}`, "unpaired surrogate"},
+		{`{"value":"","headers":[{"key":"h","valueBase64":1}]}`, "unexpected number in headers.0.valueBase64"},
+		{`{"value":"","timestamp":1.5}`, "milliseconds since 1970"},
 		{`{"value":"","timestamp":"today"}`, "milliseconds since 1970"},
 		{`{"value":"","headers":[{"value":""}]}`, "header 1: key is missing"},
 		{`{"value":"` + strings.Repeat("x", 1000) + `"}`, "max.message.bytes"},
@@ -45,4 +48,13 @@ func TestProduceJSONWithFlags(t *testing.T) {
 	const header = `{"key":"�","keyBase64":"/w==","value":null}`
 	sh.Expect(`produce -t t -p 1 -H try=2 --input json {"partition":9,"timestamp":0,"value":"","headers":[`+header+`]}`, 0)
 	sh.Expect("consume -t t -e -o json", 0, `"partition":1,"offset":0,"timestamp":0,"key":null,"value":"","headers":[`+header+`,{"key":"try","value":"2"}]`)
+}
+
+func TestProduceJSONUnescapesText(t *testing.T) {
+	t.Parallel()
+	sh := clitest.NewShell(t, brokertest.Start(t).Addr())
+	sh.Expect("topics create t -p 1", 0)
+	sh.Stdin = `{ "Key" : "\ufffd" , "value" : "\ud83d\ude80\"\n" }`
+	sh.Expect("produce -t t --input json", 0)
+	sh.Expect("consume -t t -e -o json", 0, `"key":"�","value":"🚀\"\n"`)
 }

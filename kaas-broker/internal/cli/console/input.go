@@ -7,9 +7,9 @@ import (
 	"io"
 	"iter"
 	"os"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"golang.org/x/sync/semaphore"
 )
 
 // Input yields the bytes of each record, and none that is longer than limit. An error is the last
@@ -79,31 +79,34 @@ type piece struct {
 	err     error
 }
 
-// readAhead reads an Input beside the sender, and bounds the bytes that wait for it.
+const (
+	// maxAheadBytes is how much input may wait for the sender before the reader stops.
+	maxAheadBytes = 256 << 10
+	// pieceOverhead is about the memory of an empty piece.
+	pieceOverhead = 64
+)
+
+// readAhead reads an Input beside the sender. The sender takes all waiting pieces at once, so a file
+// costs one wake-up for thousands of lines, and a typed line is still sent immediately.
 type readAhead struct {
-	pieces chan piece
-	bytes  *semaphore.Weighted
+	ready chan struct{} // signals that take has something new
+	taken chan struct{} // signals that a full queue has been emptied
+
+	mu     sync.Mutex
+	pieces []piece
+	bytes  int
+	ended  bool
 }
 
 // startReading reads until ctx ends. Its goroutine is not awaited, because a read from a terminal
 // cannot be interrupted: it may go on until the process ends.
 func startReading(ctx context.Context, input Input, limit int) *readAhead {
-	r := &readAhead{make(chan piece, 64), semaphore.NewWeighted(maxWindowBytes)}
-	put := func(p piece) bool {
-		if r.bytes.Acquire(ctx, p.weight()) != nil {
-			return false
-		}
-		select {
-		case r.pieces <- p:
-			return true
-		case <-ctx.Done():
-			return false
-		}
-	}
+	r := &readAhead{ready: make(chan struct{}, 1), taken: make(chan struct{}, 1)}
 	go func() {
-		defer close(r.pieces)
-		for text, err := range input(limit, func(text string) { put(piece{warning: text}) }) {
-			if !put(piece{text: text, err: err}) {
+		defer r.end()
+		for text, err := range input(limit, func(text string) { r.put(ctx, piece{warning: text}) }) {
+			r.put(ctx, piece{text: text, err: err})
+			if ctx.Err() != nil {
 				return
 			}
 		}
@@ -111,7 +114,47 @@ func startReading(ctx context.Context, input Input, limit int) *readAhead {
 	return r
 }
 
-// release must be called for each piece that is taken from the channel.
-func (r *readAhead) release(p piece) { r.bytes.Release(p.weight()) }
+// put queues a piece. If that fills the queue, it waits for the sender or the end of ctx.
+func (r *readAhead) put(ctx context.Context, p piece) {
+	r.mu.Lock()
+	r.pieces = append(r.pieces, p)
+	r.bytes += pieceOverhead + len(p.text)
+	full := r.bytes >= maxAheadBytes
+	r.mu.Unlock()
+	signal(r.ready)
+	if full {
+		select {
+		case <-r.taken:
+		case <-ctx.Done():
+		}
+	}
+}
 
-func (p piece) weight() int64 { return int64(min(len(p.text), maxWindowBytes)) }
+func (r *readAhead) end() {
+	r.mu.Lock()
+	r.ended = true
+	r.mu.Unlock()
+	signal(r.ready)
+}
+
+// take returns the waiting pieces, and whether they are the last. It reuses the memory of its previous
+// result, which the caller passes back.
+func (r *readAhead) take(previous []piece) (pieces []piece, last bool) {
+	clear(previous)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.bytes >= maxAheadBytes {
+		signal(r.taken)
+	}
+	pieces = r.pieces
+	r.pieces = previous[:0]
+	r.bytes = 0
+	return pieces, r.ended
+}
+
+func signal(waiter chan<- struct{}) {
+	select {
+	case waiter <- struct{}{}:
+	default:
+	}
+}

@@ -2,8 +2,10 @@ package console
 
 import (
 	"bytes"
-	"encoding/json"
+	"encoding/base64"
+	"encoding/json/jsontext"
 	"io"
+	"strconv"
 	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -11,68 +13,69 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
 )
 
-// message is a record as JSON. Of a field and its Base64 one is there: the latter for bytes that
-// are not UTF-8, the former, which may be null, for all others.
-type message struct {
-	Topic     string `json:"topic"`
-	Partition int32  `json:"partition"`
-	Offset    int64  `json:"offset"`
-	// Timestamp is in milliseconds since 1970, as everywhere in Kafka.
-	Timestamp   int64    `json:"timestamp"`
-	Key         any      `json:"key,omitzero"`
-	KeyBase64   []byte   `json:"keyBase64,omitempty"`
-	Value       any      `json:"value,omitzero"`
-	ValueBase64 []byte   `json:"valueBase64,omitempty"`
-	Headers     []header `json:"headers"`
-}
-
-type header struct {
-	Key         string `json:"key"`
-	KeyBase64   []byte `json:"keyBase64,omitempty"` // beside Key, in which invalid bytes are replaced
-	Value       any    `json:"value,omitzero"`
-	ValueBase64 []byte `json:"valueBase64,omitempty"`
-}
-
-// JSON prints an object for each record, in a line of its own.
+// JSON prints an object for each record, in a line of its own. It has the fields topic, partition,
+// offset, timestamp (in milliseconds since 1970), key, value and headers. Bytes that are not UTF-8
+// are in keyBase64 or valueBase64 instead.
+//
+// The object is written field by field, because reflection took most of a consumer's time.
 type JSON struct {
 	// Escape also escapes the characters that JSON allows and a terminal would obey.
 	Escape bool
 }
 
-// Print writes all records at once.
+// Print writes whole lines.
 func (j JSON) Print(out io.Writer, records []*kgo.Record) error {
 	if j.Escape {
 		out = printable.JSON(out)
 	}
-	var text bytes.Buffer
-	encoder := json.NewEncoder(&text)
-	encoder.SetEscapeHTML(false)
-	for _, r := range records {
-		m := message{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Timestamp: r.Timestamp.UnixMilli(), Headers: []header{}}
-		m.Key, m.KeyBase64 = textOrBytes(r.Key)
-		m.Value, m.ValueBase64 = textOrBytes(r.Value)
-		for _, h := range r.Headers {
-			shown := header{Key: h.Key}
-			_, shown.KeyBase64 = textOrBytes([]byte(h.Key))
-			shown.Value, shown.ValueBase64 = textOrBytes(h.Value)
-			m.Headers = append(m.Headers, shown)
-		}
-		if err := encoder.Encode(m); err != nil {
-			return err
-		}
-	}
-	_, err := out.Write(text.Bytes())
-	return err
+	return printLines(out, records, appendJSON)
 }
 
-// textOrBytes returns a text or a null as text, whatever else as bytes.
-func textOrBytes(value []byte) (text any, other []byte) {
+func appendJSON(line []byte, r *kgo.Record) []byte {
+	line = appendQuoted(append(line, `{"topic":`...), []byte(r.Topic))
+	line = strconv.AppendInt(append(line, `,"partition":`...), int64(r.Partition), 10)
+	line = strconv.AppendInt(append(line, `,"offset":`...), r.Offset, 10)
+	line = strconv.AppendInt(append(line, `,"timestamp":`...), r.Timestamp.UnixMilli(), 10)
+	line = appendBytesField(line, "key", r.Key)
+	line = appendBytesField(line, "value", r.Value)
+	line = append(line, `,"headers":[`...)
+	for i, h := range r.Headers {
+		if i > 0 {
+			line = append(line, ',')
+		}
+		// A header always has a key, in which invalid bytes are replaced.
+		line = appendQuoted(append(line, `{"key":`...), []byte(h.Key))
+		if !utf8.ValidString(h.Key) {
+			line = appendBytesField(line, "key", []byte(h.Key))
+		}
+		line = append(appendBytesField(line, "value", h.Value), '}')
+	}
+	return append(line, "]}\n"...)
+}
+
+// appendBytesField appends a comma, and a field with a null, a text, or other bytes in Base64.
+func appendBytesField(line []byte, name string, value []byte) []byte {
+	line = append(append(line, `,"`...), name...)
 	switch {
 	case value == nil:
-		return (*string)(nil), nil // not left out, because the interface is not nil
+		return append(line, `":null`...)
 	case utf8.Valid(value):
-		return string(value), nil
+		return appendQuoted(append(line, `":`...), value)
 	default:
-		return nil, value
+		line = base64.StdEncoding.AppendEncode(append(line, `Base64":"`...), value)
+		return append(line, '"')
 	}
+}
+
+// appendQuoted also escapes U+2028 and U+2029, at which some programs would split the line.
+func appendQuoted(line, text []byte) []byte {
+	start := len(line)
+	line, _ = jsontext.AppendQuote(line, text) // The error says only that invalid bytes were replaced.
+	const separatorPrefix = "\xe2\x80"
+	if !bytes.Contains(text, []byte(separatorPrefix)) {
+		return line
+	}
+	quoted := bytes.ReplaceAll(line[start:], []byte("\u2028"), []byte(`\u2028`))
+	quoted = bytes.ReplaceAll(quoted, []byte("\u2029"), []byte(`\u2029`))
+	return append(line[:start], quoted...)
 }

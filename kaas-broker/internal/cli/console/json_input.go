@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/base64"
-	"encoding/json"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
-	"io"
-	"iter"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -23,17 +23,16 @@ const jsonExpansion = 6
 
 const jsonAdvice = "each line must be one object, as kaas consume -o json and jq -c print it"
 
-// JSONLines is Lines without the warnings about binary data, which is an error in JSON.
-func JSONLines(text io.Reader) Input {
-	return func(limit int, _ func(string)) iter.Seq2[[]byte, error] { return Lines(text)(limit, func(string) {}) }
-}
+// lineOptions keep jsontext from refusing an unpaired surrogate, so that fieldBytes can name its field.
+var lineOptions = json.JoinOptions(
+	json.RejectUnknownMembers(true), json.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 
 // pair is the key and value of a record or a header. Raw fields tell a null from a missing field.
 type pair struct {
-	Key         json.RawMessage `json:"key"`
-	KeyBase64   *string         `json:"keyBase64"`
-	Value       json.RawMessage `json:"value"`
-	ValueBase64 *string         `json:"valueBase64"`
+	Key         jsontext.Value `json:"key"`
+	KeyBase64   *string        `json:"keyBase64"`
+	Value       jsontext.Value `json:"value"`
+	ValueBase64 *string        `json:"valueBase64"`
 }
 
 // parseJSON reverses JSON.Print, except for the record's topic and offset. Its partition is only a
@@ -42,17 +41,21 @@ func parseJSON(line []byte) (*kgo.Record, error) {
 	var m struct {
 		pair
 
-		Topic, Partition, Offset json.RawMessage
-		Timestamp                *int64 `json:"timestamp"`
-		Headers                  []pair `json:"headers"`
+		Topic     jsontext.Value `json:"topic"`
+		Partition jsontext.Value `json:"partition"`
+		Offset    jsontext.Value `json:"offset"`
+		Timestamp *int64         `json:"timestamp"`
+		Headers   []pair         `json:"headers"`
 	}
 	err := decodeStrictly(line, &m)
 	if err != nil {
 		return nil, err
 	}
 	record := &kgo.Record{Partition: AllPartitions}
-	if partition, err := strconv.ParseUint(string(m.Partition), 10, 31); err == nil {
-		record.Partition = int32(partition)
+	if m.Partition != nil {
+		if partition, err := strconv.ParseUint(string(m.Partition), 10, 31); err == nil {
+			record.Partition = int32(partition)
+		}
 	}
 	if record.Key, record.Value, err = m.decode(); err != nil {
 		return nil, err
@@ -78,21 +81,39 @@ func decodeStrictly(line []byte, into any) error {
 	if !utf8.Valid(line) {
 		return errors.New("it is not UTF-8; convert text with iconv, and put binary data into keyBase64 or valueBase64")
 	}
-	decoder := json.NewDecoder(bytes.NewReader(line))
-	decoder.DisallowUnknownFields()
-	err := decoder.Decode(into)
-	wrong, isType := errors.AsType[*json.UnmarshalTypeError](err)
-	switch {
-	case isType && wrong.Field == "timestamp":
-		return errors.New("timestamp must be a whole number of milliseconds since 1970")
-	case isType:
-		return fmt.Errorf("unexpected %.80s in %s; %s", wrong.Value, cmp.Or(strings.TrimPrefix(wrong.Field, "pair."), "the line"), jsonAdvice)
-	case err != nil:
-		return fmt.Errorf("%.200s; %s", strings.TrimPrefix(err.Error(), "json: "), jsonAdvice)
-	case len(bytes.TrimSpace(line[decoder.InputOffset():])) > 0:
-		return errors.New("text follows the object; " + jsonAdvice)
+	err := json.Unmarshal(line, into, lineOptions)
+	if err == nil {
+		return nil
 	}
-	return nil
+	wrong, isSemantic := errors.AsType[*json.SemanticError](err)
+	switch {
+	case !isSemantic && hasTextAfterValue(line):
+		return errors.New("text follows the object; " + jsonAdvice)
+	case !isSemantic:
+		return fmt.Errorf("%.200s; %s", strings.TrimPrefix(err.Error(), "jsontext: "), jsonAdvice)
+	case errors.Is(err, json.ErrUnknownName):
+		return fmt.Errorf("unknown field %.200q; %s", wrong.JSONPointer.LastToken(), jsonAdvice)
+	case strings.EqualFold(wrong.JSONPointer.LastToken(), "timestamp"):
+		return errors.New("timestamp must be a whole number of milliseconds since 1970")
+	}
+	field := strings.Join(slices.Collect(wrong.JSONPointer.Tokens()), ".")
+	return fmt.Errorf("unexpected %s in %.200s; %s", kindName(wrong.JSONKind), cmp.Or(field, "the line"), jsonAdvice)
+}
+
+// hasTextAfterValue reports whether a line with a syntax error begins with a whole value.
+func hasTextAfterValue(line []byte) bool {
+	return jsontext.NewDecoder(bytes.NewReader(line), lineOptions).SkipValue() == nil
+}
+
+func kindName(kind jsontext.Kind) string {
+	switch kind {
+	case '[':
+		return "array"
+	case '{':
+		return "object"
+	default:
+		return kind.String()
+	}
 }
 
 func (p *pair) decode() (key, value []byte, _ error) {
@@ -104,12 +125,12 @@ func (p *pair) decode() (key, value []byte, _ error) {
 	return key, value, cmp.Or(noKey, noValue)
 }
 
-func fieldBytes(name string, raw json.RawMessage, encoded *string) ([]byte, error) {
-	var text *string
+func fieldBytes(name string, raw jsontext.Value, encoded *string) ([]byte, error) {
+	isText := raw.Kind() == '"'
 	switch {
-	case raw != nil && json.Unmarshal(raw, &text) != nil:
+	case raw != nil && !isText && raw.Kind() != 'n':
 		return nil, fmt.Errorf("%s must be a string or null; jq -c '.%[1]s |= tojson' converts it", name)
-	case text != nil && encoded != nil:
+	case isText && encoded != nil:
 		return nil, fmt.Errorf("%s and %[1]sBase64 exclude each other", name)
 	case encoded != nil:
 		decoded, err := base64.StdEncoding.DecodeString(*encoded)
@@ -117,14 +138,16 @@ func fieldBytes(name string, raw json.RawMessage, encoded *string) ([]byte, erro
 			return nil, fmt.Errorf("%sBase64: %w", name, err)
 		}
 		return decoded, nil
-	case text == nil:
+	case !isText:
 		return nil, nil
+	case bytes.IndexByte(raw, '\\') < 0: // nothing is escaped
+		return raw[1 : len(raw)-1], nil
 	}
-	const replacement = "\ufffd"
-	if added := strings.Count(*text, replacement) - bytes.Count(raw, []byte(replacement)); added > 0 && added > bytes.Count(bytes.ToLower(raw), []byte(`\ufffd`)) {
+	text, err := jsontext.AppendUnquote(make([]byte, 0, len(raw)), raw)
+	if err != nil { // the line is valid UTF-8 and JSON, which leaves one cause
 		return nil, fmt.Errorf("%s has an unpaired surrogate; put binary data into %[1]sBase64", name)
 	}
-	return []byte(*text), nil
+	return text, nil
 }
 
 // refusedLine explains a broker's error. The client does not tell which record of a batch caused it.

@@ -18,13 +18,21 @@ const dosEndOfFile = "\x1a"
 
 const byteOrderMark = "\ufeff"
 
+// searchBytes bounds the search for an LF, which each line repeats if the lines end with CR.
+const searchBytes = 4 << 10
+
 var errEncoding = errors.New("it begins as UTF-16 text, but is not valid; save text as UTF-8, and send binary data with --file")
 
 const fileAdvice = "--file - sends standard input unchanged, as one record"
 
 // Lines yields the lines of a text, without their ends and without byte order marks. As for Kafka's
 // console producer, a line ends with LF, CR or both. It warns if the input may not be text.
-func Lines(text io.Reader) Input {
+func Lines(text io.Reader) Input { return lines(text, true) }
+
+// JSONLines is Lines without the warnings about binary data, which is an error in JSON.
+func JSONLines(text io.Reader) Input { return lines(text, false) }
+
+func lines(text io.Reader, warns bool) Input {
 	return func(limit int, warn func(string)) iter.Seq2[[]byte, error] {
 		return func(yield func([]byte, error) bool) {
 			in := bufio.NewReaderSize(text, 64<<10)
@@ -37,11 +45,14 @@ func Lines(text io.Reader) Input {
 			}
 			r := lineReader{in: in, limit: limit}
 			// The decoder waits for three bytes, which would hold back a short first line that is typed.
-			if r.wide = start[0] >= 0xfe && startsAsUTF16(in); r.wide {
+			r.wide = start[0] >= 0xfe && startsAsUTF16(in)
+			if r.wide && warns {
 				warn("the input is converted from UTF-16 to UTF-8; " + fileAdvice)
+			}
+			if r.wide {
 				r.in = bufio.NewReader(transform.NewReader(in, unicode.BOMOverride(transform.Nop)))
 			}
-			for warned := false; ; {
+			for warned := !warns; ; {
 				line, err := r.next()
 				last := errors.Is(err, io.EOF)
 				if r.wide && bytes.ContainsAny(line, "\x00\ufffd") {
@@ -92,22 +103,46 @@ type lineReader struct {
 func (r *lineReader) next() ([]byte, error) {
 	r.number++
 	line := []byte{} // an empty line is an empty value, not a null
-	for len(line) <= r.limit {
-		char, err := r.in.ReadByte()
-		completesCR := r.afterCR && char == '\n'
-		r.loneCR, r.hasLF = r.loneCR || r.afterCR && !completesCR, r.hasLF || char == '\n'
-		switch r.afterCR = char == '\r'; {
-		case err != nil:
-			return line, err
-		case completesCR:
-		case char == '\n' || char == '\r':
-			r.beginsEmpty = r.beginsEmpty || r.number == 1 && len(line) == 0
-			return line, nil
-		default:
-			line = append(line, char)
+	for {
+		start, err := r.in.Peek(1)
+		if r.afterCR {
+			r.afterCR = false
+			if err == nil && start[0] == '\n' {
+				r.hasLF = true
+				_, _ = r.in.Discard(1)
+				continue
+			}
+			r.loneCR = true
 		}
+		if err != nil {
+			return line, err
+		}
+		block, _ := r.in.Peek(min(r.in.Buffered(), searchBytes))
+		text := beforeLineEnd(block)
+		if len(line)+len(text) > r.limit {
+			return nil, tooLarge(fmt.Sprint("line ", r.number), r.limit)
+		}
+		line = append(line, text...)
+		if len(text) == len(block) {
+			_, _ = r.in.Discard(len(text))
+			continue
+		}
+		r.afterCR = block[len(text)] == '\r'
+		r.hasLF = r.hasLF || !r.afterCR
+		if r.number == 1 && len(line) == 0 {
+			r.beginsEmpty = true
+		}
+		_, _ = r.in.Discard(len(text) + 1)
+		return line, nil
 	}
-	return nil, tooLarge(fmt.Sprint("line ", r.number), r.limit)
+}
+
+// beforeLineEnd returns a block up to its first LF or CR. Two searches for one byte are several times
+// faster than one search for either.
+func beforeLineEnd(block []byte) []byte {
+	block, _, _ = bytes.Cut(block, []byte("\n"))
+	block, _, _ = bytes.Cut(block, []byte("\r"))
+	return block
 }
 
 // doubt says why the input does not look like lines of text, or returns "".

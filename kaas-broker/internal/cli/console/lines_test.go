@@ -4,6 +4,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"testing/iotest"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/console"
 )
@@ -39,6 +40,21 @@ func TestLines(t *testing.T) {
 	} {
 		if got := join(strings.NewReader(input)); got != want {
 			t.Errorf("%q: got %q, want %q", input, got, want)
+		}
+		if got := join(iotest.OneByteReader(strings.NewReader(input))); got != want {
+			t.Errorf("%q, byte by byte: got %q, want %q", input, got, want)
+		}
+	}
+}
+
+func TestLinesEndAnywhereInABlock(t *testing.T) {
+	var lines []string
+	for length := 4090; length < 4100; length++ {
+		lines = append(lines, strings.Repeat("x", length), "", strings.Repeat("y", 16*length))
+	}
+	for _, end := range []string{"\n", "\r", "\r\n"} {
+		if got := join(strings.NewReader(strings.Join(lines, end))); got != strings.Join(lines, "|") {
+			t.Errorf("the lines that end with %q have changed", end)
 		}
 	}
 }

@@ -122,6 +122,8 @@ type sender struct {
 	*connection
 
 	acknowledged atomic.Int64
+	window       *window
+	lines        int // read so far
 	largest      int // of the records, in bytes
 	retries      retryLog
 	losses       *losses
@@ -160,44 +162,56 @@ func (s *sender) run(ctx context.Context, p *Production) error {
 
 // sendAll hands all lines to the client, until one of the contexts ends.
 func (s *sender) sendAll(ctx, sending context.Context, fail context.CancelCauseFunc, p *Production) error {
-	number, window := 0, newWindow(ctx, s.admin(), p)
-	input := startReading(sending, p.Input, window.maxInput)
-	for {
+	s.window = newWindow(ctx, s.admin(), p)
+	input := startReading(sending, p.Input, s.window.maxInput)
+	var pieces []piece
+	for last := false; !last; {
 		select {
 		case <-ctx.Done():
 			return ErrInterrupted
 		case <-sending.Done():
 			return nil
-		case l, more := <-input.pieces:
-			if !more {
-				return nil
+		case <-input.ready:
+		}
+		pieces, last = input.take(pieces)
+		for _, next := range pieces {
+			if ctx.Err() != nil {
+				return ErrInterrupted
 			}
-			input.release(l)
-			if l.err != nil {
-				return fmt.Errorf("read the input: %w", l.err)
-			}
-			if l.warning != "" {
-				s.notice("warning: " + l.warning)
-				continue
-			}
-			number++
-			record, err := p.record(number, l.text)
-			if err != nil {
+			if err := s.send(sending, fail, p, next); err != nil || sending.Err() != nil {
 				return err
 			}
-			if record == nil {
-				continue
-			}
-			if p.JSON && window.compacted && record.Key == nil {
-				return fmt.Errorf("line %d: it has no key, which a compacted topic requires", number)
-			}
-			s.largest = max(s.largest, len(record.Key)+len(record.Value))
-			if window.add(record) && (s.Flush(sending) != nil || sending.Err() != nil) {
-				return nil //nolint:nilerr // run returns the cause
-			}
-			s.Produce(sending, record, s.answered(p, number, intent{record.Partition, record.Timestamp}, fail))
 		}
 	}
+	return nil
+}
+
+// send hands the record of a line to the client. Its error is about the input. A failure to write ends
+// the context instead.
+func (s *sender) send(sending context.Context, fail context.CancelCauseFunc, p *Production, next piece) error {
+	if next.err != nil {
+		return fmt.Errorf("read the input: %w", next.err)
+	}
+	if next.warning != "" {
+		s.notice("warning: " + next.warning)
+		return nil
+	}
+	s.lines++
+	record, err := p.record(s.lines, next.text)
+	if err != nil || record == nil {
+		return err
+	}
+	if p.JSON && s.window.compacted && record.Key == nil {
+		return fmt.Errorf("line %d: it has no key, which a compacted topic requires", s.lines)
+	}
+	s.largest = max(s.largest, len(record.Key)+len(record.Value))
+	if s.window.add(record) {
+		_ = s.Flush(sending) // It fails only if the context has ended.
+	}
+	if sending.Err() == nil {
+		s.Produce(sending, record, s.answered(p, s.lines, intent{record.Partition, record.Timestamp}, fail))
+	}
+	return nil
 }
 
 func (s *sender) answered(p *Production, number int, wanted intent, fail context.CancelCauseFunc) func(*kgo.Record, error) {

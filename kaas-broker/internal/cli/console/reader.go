@@ -185,6 +185,8 @@ func (r *reader) poll(ctx context.Context, wait time.Duration) (came bool, err e
 // afterwards: the same, and the transaction markers before each partition's first record that is not printed.
 func (r *reader) choose(fetches kgo.Fetches) (shown, passed []*kgo.Record) {
 	limit, cut := r.consumption.MaxMessages, map[int32]bool{}
+	shown = make([]*kgo.Record, 0, fetches.NumRecords())
+	passed = make([]*kgo.Record, 0, cap(shown))
 	fetches.EachRecord(func(record *kgo.Record) {
 		switch {
 		case cut[record.Partition], !r.ends.advance(record.Partition, record.Offset):

@@ -2,8 +2,8 @@ package console
 
 import (
 	"bytes"
-	"fmt"
 	"io"
+	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -20,63 +20,79 @@ type Text struct {
 	Escape bool
 }
 
-// Print writes all records at once.
+// Print writes whole lines.
 func (t *Text) Print(out io.Writer, records []*kgo.Record) error {
-	var text bytes.Buffer
-	for _, r := range records {
-		t.line(&text, r)
-	}
-	_, err := out.Write(text.Bytes())
-	return err
+	return printLines(out, records, t.appendLine)
 }
 
-func (t *Text) line(text *bytes.Buffer, r *kgo.Record) {
-	if t.Timestamp {
-		kind := "CreateTime"
-		if r.Attrs.TimestampType() == 1 {
-			kind = "LogAppendTime"
+// printBytes is about how much is written at once. A buffer for a whole fetch would double its memory.
+const printBytes = 64 << 10
+
+func printLines(out io.Writer, records []*kgo.Record, appendLine func([]byte, *kgo.Record) []byte) error {
+	var lines []byte
+	for i, r := range records {
+		lines = appendLine(lines, r)
+		if len(lines) < printBytes && i < len(records)-1 {
+			continue
 		}
-		fmt.Fprintf(text, "%s:%d%s", kind, r.Timestamp.UnixMilli(), t.Separator)
+		if _, err := out.Write(lines); err != nil {
+			return err
+		}
+		lines = lines[:0]
+	}
+	return nil
+}
+
+func (t *Text) appendLine(line []byte, r *kgo.Record) []byte {
+	if t.Timestamp {
+		kind := "CreateTime:"
+		if r.Attrs.TimestampType() == 1 {
+			kind = "LogAppendTime:"
+		}
+		line = t.appendNumber(line, kind, r.Timestamp.UnixMilli())
 	}
 	if t.Partition {
-		fmt.Fprintf(text, "Partition:%d%s", r.Partition, t.Separator)
+		line = t.appendNumber(line, "Partition:", int64(r.Partition))
 	}
 	if t.Offset {
-		fmt.Fprintf(text, "Offset:%d%s", r.Offset, t.Separator)
+		line = t.appendNumber(line, "Offset:", r.Offset)
 	}
 	if t.Headers {
-		t.writeHeaders(text, r.Headers)
-		text.WriteString(t.Separator)
+		line = append(t.appendHeaders(line, r.Headers), t.Separator...)
 	}
 	if t.Key {
-		t.write(text, r.Key)
-		text.WriteString(t.Separator)
+		line = append(t.appendField(line, r.Key), t.Separator...)
 	}
-	t.write(text, r.Value)
-	text.WriteByte('\n')
+	return append(t.appendField(line, r.Value), '\n')
 }
 
-func (t *Text) writeHeaders(text *bytes.Buffer, headers []kgo.RecordHeader) {
+func (t *Text) appendNumber(line []byte, label string, number int64) []byte {
+	line = strconv.AppendInt(append(line, label...), number, 10)
+	return append(line, t.Separator...)
+}
+
+func (t *Text) appendHeaders(line []byte, headers []kgo.RecordHeader) []byte {
 	if len(headers) == 0 {
-		text.WriteString("NO_HEADERS")
+		return append(line, "NO_HEADERS"...)
 	}
 	for i, h := range headers {
 		if i > 0 {
-			text.WriteByte(',')
+			line = append(line, ',')
 		}
-		t.write(text, []byte(h.Key+":"))
-		t.write(text, h.Value)
+		line = t.appendField(line, []byte(h.Key+":"))
+		line = t.appendField(line, h.Value)
 	}
+	return line
 }
 
-func (t *Text) write(text *bytes.Buffer, field []byte) {
+func (t *Text) appendField(line, field []byte) []byte {
 	switch {
 	case field == nil:
-		text.WriteString("null")
+		return append(line, "null"...)
 	case t.Escape:
-		text.WriteString(printable.Text(string(field)))
+		return append(line, printable.Text(string(field))...)
 	default:
-		text.Write(field)
+		return append(line, field...)
 	}
 }
 
