@@ -4,15 +4,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
-	"path"
 	"path/filepath"
-	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
-	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
-	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/printable"
 	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -68,25 +62,20 @@ func verify(args []string, s streams) error {
 	}
 	defer disk.Close()
 	var verdicts []verdict
-	if err := eachLog(disk, root, ".", func(at string, dir vfs.Dir, check verifier) error {
-		if check == nil {
-			if !*asJSON {
-				fmt.Fprintln(s.out, "skipped ", printable.Text(filepath.Join(root, at)), "(unfinished work, which brokers discard)")
-			}
-			return nil
+	examine := func(d *directory) { d.err = d.examine(disk, root) }
+	report := func(d *directory) {
+		if d.verdict != nil {
+			verdicts = append(verdicts, *d.verdict)
 		}
-		absolute, err := filepath.Abs(filepath.Join(root, at))
-		if err != nil {
-			return err
+		switch {
+		case *asJSON:
+		case d.unfinished:
+			fmt.Fprintln(s.out, "skipped ", printable.Text(filepath.Join(root, d.at)), "(unfinished work, which brokers discard)")
+		case d.verdict != nil:
+			d.verdict.print(s, d.err)
 		}
-		v, err := check(dir, absolute)
-		v.Path = filepath.Join(root, at)
-		verdicts = append(verdicts, v)
-		if !*asJSON {
-			v.print(s, err)
-		}
-		return err
-	}); err != nil {
+	}
+	if err := walk(examine, report); err != nil {
 		return err
 	}
 	if len(verdicts) == 0 {
@@ -181,65 +170,4 @@ func (v *verdict) verifyLog(inspection *logtool.Inspection, path string) error {
 		inspection.UseJournals(parent)
 		return inspection.Verify(v.add)
 	})
-}
-
-// verifier checks a partition or a journal, whose absolute path it is given too.
-type verifier func(dir vfs.Dir, path string) (verdict, error)
-
-// eachLog visits the partitions and journals on disk, which is rooted at root, in order of their
-// paths. Unfinished work has no verifier.
-func eachLog(disk vfs.FS, root, at string, visit func(at string, dir vfs.Dir, check verifier) error) error {
-	dir, err := disk.OpenDir(at)
-	if err != nil {
-		return err
-	}
-	defer dir.Close()
-	entries, err := dir.List()
-	if err != nil {
-		return err
-	}
-	names, err := logdir.List(dir)
-	if err != nil {
-		return err
-	}
-	if absolute, err := filepath.Abs(filepath.Join(root, at)); err == nil && at != "." && isUnfinished(absolute, names) {
-		return visit(at, dir, nil)
-	}
-	// A cluster directory has claims, as a partition has, and a topic may have the name of any
-	// file.
-	if slices.ContainsFunc(entries, marksRoot) {
-		return eachLogBelow(disk, root, at, entries, visit)
-	}
-	if names.Highest != storage.NoEpoch {
-		return visit(at, dir, verifyPartition)
-	}
-	switch found, err := isJournal(dir, filepath.Join(root, at)); {
-	case err != nil:
-		return err
-	case found:
-		// A witness stands for its journal only if that is missing.
-		name := path.Join(path.Dir(at), journal.NameOf(path.Base(at)))
-		if _, err := os.Stat(filepath.Join(root, name)); err == nil && name != at {
-			return nil
-		}
-		return visit(name, dir, func(_ vfs.Dir, path string) (verdict, error) { return verifyJournal(path) })
-	}
-	return eachLogBelow(disk, root, at, entries, visit)
-}
-
-// marksRoot reports whether a file identifies a cluster directory, a volume or a snapshot.
-func marksRoot(e vfs.Entry) bool {
-	return !e.IsDir && (e.Name == clusterdir.IdentityName || e.Name == ".kaas-volume.json" || e.Name == "inventory.json")
-}
-
-func eachLogBelow(disk vfs.FS, root, at string, entries []vfs.Entry, visit func(string, vfs.Dir, verifier) error) error {
-	for _, entry := range entries {
-		if !entry.IsDir {
-			continue
-		}
-		if err := eachLog(disk, root, path.Join(at, entry.Name), visit); err != nil {
-			return err
-		}
-	}
-	return nil
 }

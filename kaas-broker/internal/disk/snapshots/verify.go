@@ -30,6 +30,10 @@ func (f Finding) String() string {
 	return fmt.Sprintf("partition %s: %s %s", f.Partition, f.File, f.Reason)
 }
 
+// parallelScrubs is how many partitions are verified at a time if their records are read without a rate
+// limit. Other checks, such as those of each backup, leave most of the file server to the brokers.
+const parallelScrubs = 32
+
 const reasonMissing = "is missing"
 
 // Segment is a file of records.
@@ -73,6 +77,9 @@ func (s *Snapshot) Verify(ctx context.Context, segments []Segment, meter *Meter)
 	checks := make([]partitionCheck, len(s.Partitions))
 	work, running := errgroup.WithContext(ctx)
 	work.SetLimit(parallel)
+	if len(segments) > 0 && meter.BytesPerSecond <= 0 {
+		work.SetLimit(parallelScrubs)
+	}
 	for i := range checks {
 		check := &checks[i]
 		check.partition, check.chosen = &s.Partitions[i], chosen[&s.Partitions[i]]

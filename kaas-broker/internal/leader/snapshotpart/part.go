@@ -21,7 +21,8 @@ import (
 
 const (
 	// parallelLinks is how many partitions are linked at a time, to hide a file server's latency.
-	parallelLinks = 8
+	// Request.CallsPerSecond limits the load.
+	parallelLinks = 16
 	// linkSlice is for how long one call starts further links.
 	linkSlice = time.Second
 )
