@@ -14,7 +14,8 @@ import (
 
 const (
 	pollInterval         = 500 * time.Millisecond // between two listings of the directory
-	failoverPollInterval = 20 * time.Millisecond  // the same, while a failover is expected
+	failoverPollInterval = 20 * time.Millisecond  // the same, while a controller is expected soon
+	startWindow          = time.Second            // for how long a starting broker expects one
 	listingTimeout       = 5 * time.Second        // for a listing, and for removing an old heartbeat
 	startTimeout         = 30 * time.Second       // for opening the directory of heartbeats
 	claimTimeout         = 30 * time.Second
@@ -37,6 +38,7 @@ const (
 // term. At most one runs at a time: cancelClaim is set from its start until campaign has received
 // its result from attemptEnded.
 type candidate struct {
+	began     time.Time
 	vacancy   vacancy
 	notBefore time.Time // the end of the backoff after the last attempt
 
@@ -49,7 +51,7 @@ type candidate struct {
 // is none and it is this broker's turn. It returns ErrReplaced if a newer process of this broker
 // has a heartbeat, and nil when ctx ends.
 func (e *Election) campaign(ctx context.Context) error {
-	c := &candidate{attemptEnded: make(chan time.Duration, 1)}
+	c := &candidate{began: time.Now(), attemptEnded: make(chan time.Duration, 1)}
 	defer c.attempts.Wait()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -70,7 +72,7 @@ func (e *Election) campaign(ctx context.Context) error {
 		default:
 			e.publish(v)
 			untilDue := e.attemptIfDue(ctx, c, v)
-			wait = min(untilDue, e.listingInterval(v))
+			wait = min(untilDue, e.listingInterval(c, v))
 			e.removeOldHeartbeats(ctx, removals, v)
 		}
 		timer := time.NewTimer(wait)
@@ -90,10 +92,11 @@ func (e *Election) campaign(ctx context.Context) error {
 
 // listingInterval returns the time until the next listing. It is short from the reset of a session
 // until the next session, because every broker, even the successor itself, finds the new controller
-// by a listing. The short interval is at least as long as the last listing took, so that a slow
-// volume has half of its time left for the claim.
-func (e *Election) listingInterval(last view) time.Duration {
-	if e.expectsFailover() && !e.options.InSession() {
+// by a listing. The same applies to brokers that start together. The short interval is at least as
+// long as the last listing took, so that a slow volume has half of its time left for the claim.
+func (e *Election) listingInterval(c *candidate, last view) time.Duration {
+	expectsFirst := !last.hasController && time.Since(c.began) < startWindow
+	if (expectsFirst || e.expectsFailover()) && !e.options.InSession() {
 		return max(failoverPollInterval, last.took)
 	}
 	return pollInterval

@@ -72,20 +72,7 @@ func play(t *testing.T, brokers int32, latency time.Duration, test func(c *clust
 func playSeed(t *testing.T, seed uint64, brokers int32, latency time.Duration, test func(c *cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{
-			T: t, server: fileserver.New(fileserver.Policy{}), seed: seed, latency: latency, brokers: brokers, started: time.Now(),
-			current: map[int32]*process{}, cuts: map[[2]int32]bool{}, rejects: map[[2]int32]bool{},
-			stopJudging: make(chan struct{}),
-		}
-		judge, err := c.server.Client("judge").Process("judge").OpenDir(".")
-		if err != nil {
-			t.Fatal(err)
-		}
-		c.judge = judge
-		for node := range brokers {
-			c.start(node)
-		}
-		c.judged.Go(c.watch)
+		c := startCluster(t, seed, brokers, latency)
 		for terms := -1; terms != c.termCount() || c.controller() == nil; time.Sleep(10 * time.Second) {
 			terms = c.termCount()
 		}
@@ -93,12 +80,35 @@ func playSeed(t *testing.T, seed uint64, brokers int32, latency time.Duration, t
 		c.longest = 0
 		c.mu.Unlock()
 		test(c)
-		for _, p := range c.all {
-			p.kill()
-		}
-		close(c.stopJudging)
-		c.judged.Wait()
+		c.stop()
 	})
+}
+
+func startCluster(t *testing.T, seed uint64, brokers int32, latency time.Duration) *cluster {
+	t.Helper()
+	c := &cluster{
+		T: t, server: fileserver.New(fileserver.Policy{}), seed: seed, latency: latency, brokers: brokers, started: time.Now(),
+		current: map[int32]*process{}, cuts: map[[2]int32]bool{}, rejects: map[[2]int32]bool{},
+		stopJudging: make(chan struct{}),
+	}
+	judge, err := c.server.Client("judge").Process("judge").OpenDir(".")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.judge = judge
+	for node := range brokers {
+		c.start(node)
+	}
+	c.judged.Go(c.watch)
+	return c
+}
+
+func (c *cluster) stop() {
+	for _, p := range c.all {
+		p.kill()
+	}
+	close(c.stopJudging)
+	c.judged.Wait()
 }
 
 // watch checks ten times a second that at most one claim is valid, and measures the time without a

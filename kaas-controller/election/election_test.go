@@ -3,6 +3,7 @@ package election_test
 import (
 	"errors"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/election"
@@ -26,6 +27,24 @@ func TestOneControllerAtTheStart(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestBrokersThatStartTogetherFindTheControllerAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const brokers = 3
+		c := startCluster(t, 1, brokers, fast)
+		defer c.stop()
+		time.Sleep(200 * time.Millisecond) // The usual time between two listings is 500 ms.
+		for node := range int32(brokers) {
+			p := c.broker(node)
+			p.mu.Lock()
+			e := p.election
+			p.mu.Unlock()
+			if _, known := e.Controller(); !known {
+				t.Errorf("broker %d knows no controller", node)
+			}
+		}
+	})
 }
 
 // TestTroubles plays each fault in a cluster of its own, for a minute and a half.
