@@ -21,7 +21,7 @@ type flags struct {
 	quick, idle, large, cluster, filer, mirror, share, tiering, resume bool
 	duration                                                           time.Duration
 
-	backlog bool
+	backlog, growth bool
 
 	scale     float64 // of the old cluster
 	halfKafka bool
@@ -58,6 +58,7 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 	set.BoolVar(&f.mirror, "mirror", false, "compare kaas mirror with MirrorMaker 2; -contestants kaas leaves that out")
 	set.BoolVar(&f.share, "share", false, "measure share groups on the local disk and on the model of a file server; needs root and bin/filer")
 	set.BoolVar(&f.backlog, "backlog", false, "measure cold reads on the model of a file server; needs root and bin/filer")
+	set.BoolVar(&f.growth, "growth", false, "measure requests, commands and health routes beside 500 and 5,000 topics; with -quick, 100 and 1,000")
 	set.BoolVar(&f.tiering, "tiering", false, "measure tiered storage with SeaweedFS behind a slow link")
 	set.DurationVar(&f.duration, "duration", 0, "how long steady load is measured at least (default 10s; 2s with -quick)")
 	f.defineFilerFlags(set)
@@ -81,6 +82,9 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 // check refuses flags that contradict each other, or are out of range.
 func (f *flags) check() (err error) {
 	switch {
+	case f.growth && (f.backlog || f.share || f.tiering || f.mirror || f.filer || f.cluster || f.idle || f.large || f.resume || f.rounds > 1 ||
+		f.duration != 0 || f.baseline+f.profiles != ""):
+		err = errors.New("-growth runs one round of its own operations: use it only with -quick, -works, -contestants, -kaas, -dir and -out")
 	case f.share && (f.mirror || f.filer || f.cluster || f.idle || f.large || f.works+f.baseline+f.profiles != ""):
 		err = errors.New("-share has workloads of its own: leave out -mirror, -filer, -cluster, -idle, -large, -works, -baseline and -profiles")
 	case f.backlog && (f.share || f.tiering || f.mirror || f.filer || f.cluster || f.idle || f.large || f.works+f.baseline+f.profiles != ""):
@@ -164,7 +168,7 @@ func (f *flags) usualContestants() string {
 	if f.tiering {
 		return nameKaas
 	}
-	if f.backlog {
+	if f.backlog || f.growth {
 		return nameKaas + "," + nameKafkaCache
 	}
 	if f.filer && f.baseline != "" {
@@ -252,6 +256,7 @@ func (f *flags) command() string {
 		}
 	}
 	add(f.backlog, "-backlog")
+	add(f.growth, "-growth")
 	add(f.share, "-share")
 	add(f.mirror, "-mirror")
 	add(f.tiering, "-tiering")

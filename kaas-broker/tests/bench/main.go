@@ -47,6 +47,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if f.baseline != "" && !f.cluster {
 		return runBaseline(ctx, &f, r, stdout)
 	}
+	if f.growth {
+		return runGrowth(ctx, &f, r, stdout)
+	}
 	if f.share {
 		return runShares(ctx, &f, r, stdout)
 	}

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/launch"
 )
 
@@ -26,6 +28,14 @@ func cpuTime(pid int) (time.Duration, error) {
 	user, err1 := strconv.ParseInt(fields[11], 10, 64)
 	system, err2 := strconv.ParseInt(fields[12], 10, 64)
 	return time.Duration(user+system) * time.Second / clockTicks, errors.Join(err1, err2)
+}
+
+// exactCPUTime is cpuTime with the resolution of the scheduler, instead of 10 ms.
+func exactCPUTime(pid int) (time.Duration, error) {
+	const schedulerClock = 2
+	var used unix.Timespec
+	err := unix.ClockGettime(int32(^pid<<3|schedulerClock), &used) // the id that clock_getcpuclockid(3) returns
+	return time.Duration(used.Nano()), err
 }
 
 // Lines of /proc/PID/status.

@@ -1,0 +1,170 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"strings"
+	"time"
+)
+
+func readingCommands() []growthRow {
+	return []growthRow{
+		commandRow(oneItem, "version"),
+		commandRow(oneItem, "format-level"),
+		commandRow(allItems, "status"),
+		commandRow(allItems, "doctor"),
+		commandRow(allItems, "brokers"),
+		commandRow(allItems, "volumes"),
+		commandRow(oneItem, "clients"),
+		commandRow(oneItem, "snapshots"),
+		commandRow(allItems, "topics list"),
+		commandRow(allItems, "topics list -o json"),
+		commandRow(oneItem, "topics describe ONE"),
+		commandRow(allItems, "topics describe ALL"),
+		commandRow(allItems, "topics describe --regex item-.*"),
+		commandRow(allItems, "groups list"),
+		commandRow(oneItem, "groups describe ONE"),
+		commandRow(allItems, "groups describe ALL"),
+		commandRow(allItems, "transactions list"),
+		commandRow(oneItem, "transactions describe ONE"),
+		commandRow(allItems, "transactions describe ALL"),
+		commandRow(oneItem, "config describe"),
+		commandRow(oneItem, "config describe -t ONE"),
+		commandRow(allItems, "acls list"),
+		commandRow(oneItem, "acls list ONE"),
+		commandRow(allItems, "users list"),
+		commandRow(allItems, "quotas list"),
+		commandRow(allItems, "export"),
+		commandRow(allItems, "diff -f export.yaml"),
+		commandRow(allItems, "apply -f export.yaml"),
+	}
+}
+
+func changingCommands() []growthRow {
+	return []growthRow{
+		commandRow(oneItem, "topics create new-UNIQUE", "topics delete new-UNIQUE"),
+		commandRow(oneItem, "topics clone ONE new-UNIQUE", "topics delete new-UNIQUE"),
+		commandRow(oneItem, "topics alter ONE -c max.message.bytes=100000UNIQUE"),
+		commandRow(allItems, "topics alter ALL -c max.message.bytes=100000UNIQUE"),
+		commandRow(oneItem, "topics delete-records ONE -p 0 --before 0"),
+		commandRow(oneItem, "config set -t ONE max.message.bytes=100000UNIQUE"),
+		commandRow(oneItem, "groups reset-offsets ONE --to earliest"),
+		commandRow(oneItem, "acls create new --allow 'read topic new'", "acls delete new --all"),
+		commandRow(oneItem, "users add new", "users remove new"),
+		commandRow(oneItem, "quotas set --user ONE producer_byte_rate=100000UNIQUE"),
+	}
+}
+
+func consoleCommands() []growthRow {
+	return []growthRow{
+		commandRow(oneItem, "produce -t sink hello"),
+		commandRow(oneItem, "consume -t lines --from-beginning -n 1"),
+		commandRow(allItems, "consume -t lines -e"),
+		commandRow(allItems, "consume -t lines -e -o json"),
+		commandRow(allItems, "produce -t sink <lines.txt"),
+		commandRow(allItems, "produce -t sink --input json <lines.json"),
+	}
+}
+
+func healthRoutes() []growthRow {
+	return []growthRow{
+		{name: "an idle second", scope: oneItem, run: func(ctx context.Context, _ *inventory) error { return sleep(ctx, time.Second) }},
+		routeRow(oneItem, "/healthz"),
+		routeRow(oneItem, "/readyz"),
+		routeRow(allItems, "/metrics"),
+		routeRow(oneItem, "/"),
+		routeRow(allItems, "/status/overview"),
+		routeRow(allItems, "/status/topics"),
+		routeRow(allItems, "/status/groups"),
+	}
+}
+
+// commandRow runs command lines of kaas, one after the other. See inventory.commands for their syntax.
+func commandRow(s scope, lines ...string) growthRow {
+	run := func(ctx context.Context, v *inventory) error { return v.commands(ctx, lines...) }
+	return growthRow{name: "kaas " + strings.Join(lines, "; "), scope: s, run: run, onlyKaas: true}
+}
+
+// commands runs command lines in the broker's folder. They may have words in single quotes, <FILE and
+// >FILE. ONE stands for an item's name, ALL for all names, and UNIQUE for a new number that the lines
+// share.
+func (v *inventory) commands(ctx context.Context, lines ...string) error {
+	placeholders := strings.NewReplacer("ONE", v.names[0], "ALL", strings.Join(v.names, " "), "UNIQUE", v.unique())
+	for _, line := range lines {
+		if err := v.command(ctx, words(placeholders.Replace(line))); err != nil {
+			return fmt.Errorf("kaas %s: %w", line, err)
+		}
+	}
+	return nil
+}
+
+func words(line string) (all []string) {
+	for i, part := range strings.Split(line, "'") {
+		if quoted := i%2 == 1; quoted {
+			all = append(all, part)
+		} else {
+			all = append(all, strings.Fields(part)...)
+		}
+	}
+	return all
+}
+
+func (v *inventory) command(ctx context.Context, words []string) error {
+	var stderr strings.Builder
+	command := exec.CommandContext(ctx, v.kaas)
+	command.Dir = v.server.dir
+	command.Env = []string{"KAAS_BOOTSTRAP_SERVER=" + v.server.address}
+	command.Stderr = &stderr
+	for _, word := range words {
+		switch word[0] {
+		case '<':
+			file, err := os.Open(v.file(word[1:]))
+			if err != nil {
+				return err
+			}
+			defer file.Close()
+			command.Stdin = file
+		case '>':
+			file, err := os.Create(v.file(word[1:]))
+			if err != nil {
+				return err
+			}
+			defer file.Close()
+			command.Stdout = file
+		default:
+			command.Args = append(command.Args, word)
+		}
+	}
+	err := command.Run()
+	hasFindings := command.ProcessState.ExitCode() == 1 && stderr.Len() == 0 // as from kaas doctor
+	if err != nil && !hasFindings {
+		return fmt.Errorf("%w: %.300s", err, strings.TrimSpace(stderr.String()))
+	}
+	v.commandTime += command.ProcessState.UserTime() + command.ProcessState.SystemTime()
+	return nil
+}
+
+// routeRow gets a path of the health address.
+func routeRow(s scope, path string) growthRow {
+	run := func(ctx context.Context, v *inventory) error {
+		request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+healthAddress(v.server.address)+path, http.NoBody)
+		if err != nil {
+			return err
+		}
+		response, err := http.DefaultClient.Do(request)
+		if err != nil {
+			return err
+		}
+		defer response.Body.Close()
+		if response.StatusCode != http.StatusOK {
+			return fmt.Errorf("status %s", response.Status)
+		}
+		_, err = io.Copy(io.Discard, response.Body)
+		return err
+	}
+	return growthRow{name: "GET " + path, scope: s, run: run, onlyKaas: true}
+}
