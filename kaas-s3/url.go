@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
@@ -19,7 +20,7 @@ const maxPrefixBytes = 1024 - remote.MaxKeyBytes
 
 // Wider than Amazon's rules, since old buckets and other servers allow more.
 var (
-	bucketName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{2,254}$`)
+	bucketName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{2,254}$`) })
 	regionName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9-]{0,62}$`)
 	kmsKeyName = regexp.MustCompile(`^[!-~]+$`)
 	className  = regexp.MustCompile(`^[A-Z][A-Z0-9_-]{0,62}$`)
@@ -47,7 +48,7 @@ func parseURL(text string) (location, error) {
 		return location{}, errors.New("it must not contain credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
 	case err != nil || u.Scheme != "s3" || u.Fragment != "":
 		return location{}, errors.New("expected s3://BUCKET/PREFIX?region=REGION")
-	case !bucketName.MatchString(u.Host):
+	case !bucketName().MatchString(u.Host):
 		return location{}, errors.New("a bucket's name must follow s3://; a server's address goes into ?endpoint=https://HOST:PORT")
 	case strings.HasSuffix(u.Host, "--x-s3"):
 		return location{}, errors.New("a directory bucket (S3 Express) does not sort its listings: use a general purpose bucket")

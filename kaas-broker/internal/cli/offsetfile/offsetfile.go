@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 )
@@ -20,7 +21,7 @@ const MaxBytes = 64 << 20
 
 const formats = "want the output of kaas groups describe -o json, or CSV with [GROUP,]TOPIC,PARTITION,OFFSET"
 
-var topicName = regexp.MustCompile(`^[\w.-]{1,249}$`)
+var topicName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\w.-]{1,249}$`) })
 
 // Group is what a file says about one group.
 type Group struct {
@@ -61,7 +62,7 @@ type groups map[string]*Group
 
 func (all groups) add(group, topic string, partition, offset int64) error {
 	switch {
-	case !topicName.MatchString(topic):
+	case !topicName().MatchString(topic):
 		return fmt.Errorf("%.80q is not a topic name", topic)
 	case partition < 0 || partition > math.MaxInt32:
 		return fmt.Errorf("partition %d is out of range", partition)

@@ -38,7 +38,7 @@ const (
 
 var errNoBrokers = errors.New("the source lists no broker at this listener: its brokers are still starting, or are fenced")
 
-var validClusterID = regexp.MustCompile(`^[!-~]{1,255}$`)
+var validClusterID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[!-~]{1,255}$`) })
 
 // remote reads the metadata of a source cluster. Its errors are safe to show.
 type remote struct {
@@ -140,7 +140,7 @@ func (r *remote) list(ctx context.Context) (listing, error) {
 	switch {
 	case err != nil:
 		return listing{}, err
-	case response.ClusterID == nil || !validClusterID.MatchString(*response.ClusterID):
+	case response.ClusterID == nil || !validClusterID().MatchString(*response.ClusterID):
 		return listing{}, source.ErrMalformed
 	case r.clusterID != "" && r.clusterID != *response.ClusterID:
 		return listing{}, fmt.Errorf("%w: %s instead of %s; correct the address, or create a new mirror", errOtherCluster, *response.ClusterID, r.clusterID)

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -15,7 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 )
 
-var validSettingName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,128}$`)
+var validSettingName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-zA-Z0-9._-]{1,128}$`) })
 
 // translator decides which settings of the source's topics are set here.
 type translator struct {
@@ -51,7 +52,7 @@ func (t translator) translate(described kmsg.DescribeConfigsResponseResource) (o
 		own := c.Source == kmsg.ConfigSourceDynamicTopicConfig
 		if copied && (own || *c.Value != local) {
 			wanted[c.Name] = *c.Value
-		} else if own && validSettingName.MatchString(c.Name) {
+		} else if own && validSettingName().MatchString(c.Name) {
 			skipped = append(skipped, c.Name)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
@@ -38,7 +39,7 @@ var (
 		keyProtocol, keyMechanism, keyJAAS, keyTrusted, keyChain, keyPrivate, keyHostnameCheck, keyTLSProtocol, keyTLSVersions,
 		"ssl.key.password", "ssl.keystore.type", "ssl.truststore.type",
 	}
-	hostPattern = regexp.MustCompile(`^[A-Za-z0-9._:%-]{1,255}$`)
+	hostPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9._:%-]{1,255}$`) })
 )
 
 // Inline is how to reach a cluster, according to client properties that refer to nothing else.
@@ -79,7 +80,7 @@ func (in Inline) Options() []kgo.Opt {
 func ValidAddress(address string) bool {
 	host, port, err := net.SplitHostPort(address)
 	number, portErr := strconv.ParseUint(port, 10, 16)
-	return err == nil && portErr == nil && number > 0 && hostPattern.MatchString(host)
+	return err == nil && portErr == nil && number > 0 && hostPattern().MatchString(host)
 }
 
 func parseInline(text string, dial Dialer) (in Inline, err error) {

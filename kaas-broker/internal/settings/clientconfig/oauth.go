@@ -87,7 +87,7 @@ func readToken(path string) (token string, _ error) {
 
 func isTokenEndpoint(text string) bool {
 	u, err := url.Parse(text)
-	return err == nil && (u.Scheme == "https" || u.Scheme == "http") && u.User == nil && hostPattern.MatchString(u.Hostname())
+	return err == nil && (u.Scheme == "https" || u.Scheme == "http") && u.User == nil && hostPattern().MatchString(u.Hostname())
 }
 
 // tokenEndpoint follows Java: a property wins over its JAAS option, and TLS takes the JAAS options

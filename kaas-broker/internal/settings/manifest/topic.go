@@ -3,6 +3,7 @@ package manifest
 import (
 	"math"
 	"regexp"
+	"sync"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -36,7 +37,7 @@ type Topic struct {
 
 // topicName matches the names that Kafka's class Topic allows. It also matches "." and "..", which
 // are invalid.
-var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
+var topicName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`) })
 
 // topic reads an object of kind KafkaTopic. The result is only of use when no problem was found.
 func (r *reader) topic(object *yaml.Node, fields map[string]*yaml.Node) Topic {
@@ -50,7 +51,7 @@ func (r *reader) topic(object *yaml.Node, fields map[string]*yaml.Node) Topic {
 	switch {
 	case name == "":
 		r.reportf(object, "metadata.name", "the topic has no name; write metadata: {name: orders}")
-	case name == "." || name == ".." || !topicName.MatchString(name):
+	case name == "." || name == ".." || !topicName().MatchString(name):
 		r.reportf(object, nameField, "%.260q is not a valid topic name; write 1 to 249 letters, digits, '.', '_' and '-'", name)
 	}
 	t.Name = name
