@@ -83,8 +83,8 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 func (f *flags) check() (err error) {
 	switch {
 	case f.growth && (f.backlog || f.share || f.tiering || f.mirror || f.filer || f.cluster || f.idle || f.large || f.resume || f.rounds > 1 ||
-		f.duration != 0 || f.baseline+f.profiles != ""):
-		err = errors.New("-growth runs one round of its own operations: use it only with -quick, -works, -contestants, -kaas, -dir and -out")
+		f.duration != 0 || f.baseline != ""):
+		err = errors.New("-growth runs one round of its own operations: use it only with -quick, -works, -contestants, -profiles, -kaas, -dir and -out")
 	case f.share && (f.mirror || f.filer || f.cluster || f.idle || f.large || f.works+f.baseline+f.profiles != ""):
 		err = errors.New("-share has workloads of its own: leave out -mirror, -filer, -cluster, -idle, -large, -works, -baseline and -profiles")
 	case f.backlog && (f.share || f.tiering || f.mirror || f.filer || f.cluster || f.idle || f.large || f.works+f.baseline+f.profiles != ""):

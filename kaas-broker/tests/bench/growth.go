@@ -112,7 +112,10 @@ func (g *growthRun) run(ctx context.Context, topics int) (err error) {
 			if r.onlyKaas && v.kaas == "" {
 				continue
 			}
-			cost, err := g.measure(ctx, v, r)
+			cost, err := g.measure(ctx, v, r, g.repeatFor)
+			if err == nil && size == topics {
+				err = g.profile(ctx, v, r)
+			}
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
@@ -126,7 +129,7 @@ func (g *growthRun) run(ctx context.Context, topics int) (err error) {
 }
 
 // measure repeats a row after a run that warms up. The broker's background work in that time counts.
-func (g *growthRun) measure(ctx context.Context, v *inventory, r growthRow) (growthCost, error) {
+func (g *growthRun) measure(ctx context.Context, v *inventory, r growthRow, length time.Duration) (growthCost, error) {
 	ctx, cancel := context.WithTimeout(ctx, wireTimeout)
 	defer cancel()
 	if err := r.run(ctx, v); err != nil {
@@ -138,7 +141,7 @@ func (g *growthRun) measure(ctx context.Context, v *inventory, r growthRow) (gro
 	}
 	began := time.Now()
 	runs := 0.0
-	for ; time.Since(began) < g.repeatFor; runs++ {
+	for ; time.Since(began) < length; runs++ {
 		if err := r.run(ctx, v); err != nil {
 			return growthCost{}, err
 		}
@@ -146,4 +149,15 @@ func (g *growthRun) measure(ctx context.Context, v *inventory, r growthRow) (gro
 	elapsed := time.Since(began)
 	after, err := v.cpuTime()
 	return growthCost{CPU: milliseconds(after-before) / runs, Elapsed: milliseconds(elapsed) / runs}, err
+}
+
+// profile repeats a row under the profiler, if that is wanted.
+func (g *growthRun) profile(ctx context.Context, v *inventory, r growthRow) error {
+	if g.profiles.dir == "" || v.kaas == "" {
+		return nil
+	}
+	return g.profiles.around(ctx, v.server, strings.ReplaceAll(r.name, "/", ""), func() error {
+		_, err := g.measure(ctx, v, r, g.profiles.length)
+		return err
+	})
 }

@@ -17,7 +17,7 @@ func readingRequests() []growthRow {
 		[]growthRow{
 			fixedRow(oneItem, "ApiVersions", &kmsg.ApiVersionsRequest{ClientSoftwareName: "bench", ClientSoftwareVersion: "1", NodeID: -1}),
 			fixedRow(oneItem, "DescribeCluster", &kmsg.DescribeClusterRequest{EndpointType: 1}),
-			fixedRow(oneItem, "ListPartitionReassignments", &kmsg.ListPartitionReassignmentsRequest{TimeoutMillis: requestTimeoutMillis}),
+			fixedRow(allItems, "ListPartitionReassignments", &kmsg.ListPartitionReassignmentsRequest{TimeoutMillis: requestTimeoutMillis}),
 			fixedRow(oneItem, "DescribeUserScramCredentials", &kmsg.DescribeUserSCRAMCredentialsRequest{}),
 			fixedRow(allItems, "Metadata without names", &kmsg.MetadataRequest{}),
 			fixedRow(allItems, "ListGroups", &kmsg.ListGroupsRequest{}),
