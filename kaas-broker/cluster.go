@@ -24,7 +24,7 @@ func (b *Broker) openCluster(ctx context.Context) (err error) {
 		Options: control.Options{
 			Config: b.config, Stores: b.stores, Catalog: b.catalog, Policies: b.policies, Settings: b.settings,
 			DataPlane: dataplane.NewRef(), Files: b.fileBudget(), CheckMemory: b.memory.checkPartitions, MaxConfigBytes: b.memory.maxConfigBytes,
-			Elected: b.options.elected(b.audit), Logger: b.log,
+			Elected: b.options.elected(b.audit), Audit: b.audit, Logger: b.log,
 			MissingData: b.options.MissingData, SourceDialer: b.sourceDialer(), RemoteOwner: b.remote.owner, Now: b.options.now,
 			TopicLimit: b.options.TopicLimit, TopicPrefixes: b.options.TopicPrefixes, Limits: b.limits, Journals: b.stores.Journals(b.engine),
 		},

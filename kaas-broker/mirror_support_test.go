@@ -31,18 +31,23 @@ const (
 type mirrored struct {
 	*fixture
 
-	at         *node // gets the requests
-	source     *node
-	there      *kgo.Client
-	holdFetch  atomic.Bool                         // the source leaves fetches unanswered
-	editAnswer atomic.Pointer[func(kmsg.Response)] // changes the source's responses
-	limitAPI   func(*protocol.API)                 // applies when the source starts
+	at             *node // gets the requests
+	source         *node
+	there          *kgo.Client
+	holdFetch      atomic.Bool                         // the source leaves fetches unanswered
+	editAnswer     atomic.Pointer[func(kmsg.Response)] // changes the source's responses
+	sourceSettings []string
+	limitAPI       func(*protocol.API) // applies when the source starts
 }
 
 // playMirrored runs a single broker, or a cluster of more.
 func playMirrored(t *testing.T, brokers int, play func(m *mirrored), overrides ...string) {
 	t.Helper()
-	m := &mirrored{}
+	new(mirrored).play(t, brokers, play, overrides...)
+}
+
+func (m *mirrored) play(t *testing.T, brokers int, play func(m *mirrored), overrides ...string) {
+	t.Helper()
 	playCluster(t, brokers, func(f *fixture) {
 		f.options.Single, f.overrides = brokers == 1, append(overrides, "kaas.mirror.allowed.networks=10.1.1.0/24")
 	}, func(f *fixture) {
@@ -62,7 +67,7 @@ func playMirrored(t *testing.T, brokers int, play func(m *mirrored), overrides .
 // startSource starts an empty source, always at the same address.
 func (m *mirrored) startSource() {
 	source := testcluster.New(m.t, testcluster.Options{
-		Brokers: 1, Single: true, Beside: m.Cluster, Settings: []string{"log.retention.hours=1"},
+		Brokers: 1, Single: true, Beside: m.Cluster, Settings: append([]string{"log.retention.hours=1"}, m.sourceSettings...),
 		Adjust: func(_ *testcluster.Process, o *broker.Options) { o.WrapAPI = m.intercept },
 	})
 	p := source.StartBroker(1)

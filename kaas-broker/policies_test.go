@@ -25,9 +25,14 @@ var administrator = auth.Subject{Principal: "User:ada", Groups: []string{"Group:
 // request sends a request of the administrator to a broker's handler.
 func (f *fixture) request(at *node, request kmsg.Request) kmsg.Response {
 	f.t.Helper()
+	return f.requestAs(administrator, at, request)
+}
+
+func (f *fixture) requestAs(subject auth.Subject, at *node, request kmsg.Request) kmsg.Response {
+	f.t.Helper()
 	reply, err := at.served[request.Key()](f.t.Context(), &protocol.Request{
 		Header: codec.RequestHeader{Key: request.Key(), Version: request.GetVersion()}, Message: request, Received: time.Now(),
-		Conn: protocol.NewConn(protocol.ConnInfo{Listener: "PLAINTEXT", Subject: administrator}),
+		Conn: protocol.NewConn(protocol.ConnInfo{Listener: "PLAINTEXT", Subject: subject}),
 	})(f.t.Context())
 	must.Succeed(f.t, err)
 	return reply.Message

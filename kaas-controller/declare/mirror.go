@@ -13,6 +13,8 @@ type DeclaredMirror struct {
 	// MaxBytesPerSecond limits the fetches of each broker. 0 means no limit.
 	MaxBytesPerSecond int64
 	Paused            bool
+	// FollowACLs keeps the ACLs and quotas of the source up to date here.
+	FollowACLs bool
 	// Promote lists the topics to promote, or is "*" alone for all. Removing a topic cancels its
 	// planned promotion.
 	Promote []string

@@ -18,6 +18,9 @@ type Mirror struct {
 	MaxBytesPerSecond int64 `json:"maxBytesPerSecond,omitzero"`
 	// Paused stops all copying.
 	Paused bool `json:"paused,omitzero"`
+	// Access is about the source's ACLs and quotas. Earlier releases drop it, and keep the ACLs and
+	// quotas as they are.
+	Access MirrorAccess `json:"access,omitzero"`
 	// Promoted are the names of promoted topics, which the mirror does not create again.
 	Promoted []string `json:"promoted,omitempty"`
 	// Final is set by the promotion of all topics. The mirror then creates no more topics.
@@ -32,6 +35,20 @@ type Mirror struct {
 	// Declared is zero unless an object outside of the cluster declares the mirror.
 	Declared MirrorDeclaration `json:"declared,omitzero"`
 }
+
+// MirrorAccess says whether a mirror follows the ACLs and quotas of its source, and which ones.
+type MirrorAccess struct {
+	Follow bool `json:"follow,omitzero"`
+	// ACLs and Limits are the sorted digests of the ACLs and quota limits that the mirror has last
+	// taken from the source, and so may remove. They are digests because each change of the policy
+	// sends all mirrors to the brokers. The lists are replaced, never modified.
+	ACLs   []string `json:"acls,omitempty"`
+	Limits []string `json:"limits,omitempty"`
+}
+
+// FollowsAccess reports whether the source's ACLs and quotas apply here. The promotion of all topics
+// ends that, because this cluster has then taken over.
+func (m Mirror) FollowsAccess() bool { return m.Access.Follow && !m.Final }
 
 // MirrorExclusion has regular expressions that match whole names.
 type MirrorExclusion struct {

@@ -61,7 +61,15 @@ func (c *call) checkMirror(ctx context.Context, check adminapi.MirrorCheck) ([]a
 	}
 	ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
 	defer cancel()
-	return c.Mirrors.Check(ctx, check.Name, !check.Offline)
+	findings, err := c.Mirrors.Check(ctx, check.Name, !check.Offline)
+	if !c.hasACL(auth.Describe, auth.Cluster, auth.ClusterName) { // as for DescribeAcls
+		for i, f := range findings {
+			if f.Kind == adminapi.ACLsOnlyHere || f.Kind == adminapi.UsersOnlyHere {
+				findings[i].Names, findings[i].Advice = nil, "repeat the check with an ACL for Describe on the cluster, to list them"
+			}
+		}
+	}
+	return findings, err
 }
 
 func (c *call) listLocalRecords(ctx context.Context, query adminapi.LocalRecordsQuery) ([]adminapi.LocalRecords, error) {

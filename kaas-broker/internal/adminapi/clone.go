@@ -17,6 +17,9 @@ type CloneTopic struct {
 	ReplaceEmpty bool `json:"replaceEmpty,omitzero"`
 	// Import is set if Snapshot names an import.
 	Import *ImportedTopic `json:"import,omitempty"`
+	// Rehearsal goes with Snapshot, and allows a Source that follows a mirror. The clone is promoted by
+	// force, and Target and the groups have the rehearsal's prefix.
+	Rehearsal *Rehearsal `json:"rehearsal,omitempty"`
 	// DryRun only checks the request.
 	DryRun bool `json:"dryRun,omitzero"`
 }

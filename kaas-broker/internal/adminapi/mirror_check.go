@@ -55,6 +55,9 @@ const (
 	ACLsMissing       FindingKind = "AclsMissing"
 	QuotasMissing     FindingKind = "QuotasMissing"
 	UsersMissing      FindingKind = "UsersMissing"
+	ACLsOnlyHere      FindingKind = "AclsOnlyHere"
+	QuotasOnlyHere    FindingKind = "QuotasOnlyHere"
+	UsersOnlyHere     FindingKind = "UsersOnlyHere"
 )
 
 // WarningFindings returns the warnings of a status, except its EpochWarning, as findings.

@@ -28,6 +28,8 @@ const (
 	KeyMaxBytesPerSecond = "max.bytes.per.second"
 	// KeyPaused is "true" or "false".
 	KeyPaused = "paused"
+	// KeyFollowACLs is "true" or "false". It applies the changes of the source's ACLs and quotas here.
+	KeyFollowACLs = "follow.acls"
 )
 
 // The defaults of the patterns.

@@ -20,6 +20,7 @@ type MirrorStatus struct {
 	ExcludeTopicPattern string `json:"excludeTopicPattern"`
 	GroupPattern        string `json:"groupPattern"`
 	MaxBytesPerSecond   int64  `json:"maxBytesPerSecond"`
+	FollowACLs          bool   `json:"followAcls"`
 
 	// State sums up the topics. It is StatePromoted only after a promotion of AllTopics.
 	State MirrorState `json:"state"`
@@ -47,6 +48,15 @@ type MirrorStatus struct {
 	OffsetsOverdueSeconds float64 `json:"-"`
 	// OffsetsNote says what the import of offsets waits for, or did not wait for, or why it fails.
 	OffsetsNote string `json:"offsetsNote,omitempty"`
+
+	// Clones are the topics that rehearsals have made, sorted by name.
+	Clones []RehearsalClone `json:"clones,omitempty"`
+
+	// ACLsAgeSeconds is how long ago this controller has last applied the source's ACLs and quotas, or
+	// Unknown.
+	ACLsAgeSeconds float64 `json:"aclsAgeSeconds"`
+	// ACLsErrorSeconds is how long that has been failing. One of Warnings says why.
+	ACLsErrorSeconds float64 `json:"aclsErrorSeconds,omitzero"`
 }
 
 // MirrorState is the state of a topic or of a mirror.

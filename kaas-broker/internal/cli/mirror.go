@@ -28,7 +28,8 @@ Only push writes to another cluster.`,
 	c := newConnection(cmd, p)
 	defaultVerb(cmd, listMirrors(c))
 	cmd.AddCommand(
-		createMirror(c), alterMirror(c), describeMirror(c), checkMirror(c), promoteMirror(c), resyncMirror(c), copyACLs(c), pushMirror(c),
+		createMirror(c), alterMirror(c), describeMirror(c), checkMirror(c), rehearseMirror(c), promoteMirror(c),
+		resyncMirror(c), copyACLs(c), pushMirror(c),
 		setMirrorKey(c, admin.Paused, adminapi.KeyPaused, "true", &cobra.Command{
 			Use: "pause NAME", Short: "Stop copying; the topics stay read-only", SuggestFor: []string{"stop"},
 		}),

@@ -21,6 +21,7 @@ func copyACLs(c *connection) *cobra.Command {
 
 It removes nothing, keeps limits that are set here, and names the SCRAM users that need a password here. It needs
 no mirror: the command connects to both clusters. On the source it needs Describe and DescribeConfigs on the cluster.
+For later changes and revocations, see --follow-acls of kaas mirror create.
 
 It lists what kaas refuses, such as an ACL for a host name, and withholds each ALLOW that an uncopied DENY overlaps.
 It copies the rest, and then exits with 1, also in a dry run.`,

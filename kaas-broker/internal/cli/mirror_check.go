@@ -17,7 +17,8 @@ const maxFindingNames = 20
 func checkMirror(c *connection) *cobra.Command {
 	return &cobra.Command{
 		Use: "check NAME", Short: "List what will not arrive, or will behave differently here", SuggestFor: []string{"verify", "diff", "compare"},
-		Long: `kaas mirror check compares the topics, groups, settings, ACLs, quotas and users of both clusters.
+		Long: `kaas mirror check compares the topics, groups, settings, ACLs, quotas and users of both clusters. It also
+lists the ACLs, quotas and SCRAM users that exist only here, such as those that were removed on the source.
 
 Each finding says what to do. An error means that selected records or offsets are not being copied, and makes the
 command exit with 1. A warning is a difference that may be intended, or something that the mirror's user may not read

@@ -122,6 +122,10 @@ func writeMirrorSummary(p *page, s *adminapi.MirrorStatus) {
 	add("Topics:", strings.Join(states, ", "))
 	add("Progress:", mirrorProgressText(s))
 	add("Group offsets:", offsetsText(s))
+	if s.FollowACLs && s.ACLsAgeSeconds != adminapi.Unknown {
+		add("ACLs, quotas:", fmt.Sprintf("followed %s ago", shortDuration(s.ACLsAgeSeconds)))
+	}
+	add("Rehearsals:", rehearsalsText(s.Clones))
 	add("Problem:", s.SourceError)
 	for _, warning := range s.Warnings {
 		add("Warning:", warning)
@@ -149,6 +153,9 @@ func optionsText(s *adminapi.MirrorStatus) string {
 	}
 	if s.MaxBytesPerSecond > 0 {
 		flags = append(flags, fmt.Sprintf("--max-bytes-per-second %d", s.MaxBytesPerSecond))
+	}
+	if s.FollowACLs {
+		flags = append(flags, "--"+flagFollowACLs)
 	}
 	return strings.Join(flags, " ")
 }

@@ -11,7 +11,10 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 )
 
-const flagSourceConfig = "source-config"
+const (
+	flagSourceConfig = "source-config"
+	flagFollowACLs   = "follow-acls"
+)
 
 func addSourceConfig(cmd *cobra.Command) {
 	cmd.Flags().String(flagSourceConfig, "", "read the source's Kafka client properties, with bootstrap.servers, from `FILE`")
@@ -41,6 +44,7 @@ func (o *mirrorOptions) add(cmd *cobra.Command) {
 		completeFlag(cmd, p.flag, cobra.NoFileCompletions)
 	}
 	cmd.Flags().Int64Var(&o.rate, "max-bytes-per-second", 0, "let each broker fetch at most `N` bytes per second; 0 is no limit")
+	cmd.Flags().Bool(flagFollowACLs, false, "copy the source's ACLs and quotas, and remove those that it revokes")
 	addDryRun(cmd.Flags(), &o.dryRun)
 }
 
@@ -59,6 +63,9 @@ func (o *mirrorOptions) keys(cmd *cobra.Command, c *connection) (keys map[string
 		return nil, usagef("--%s %d: want a number above 0, or 0 for no limit", flag.Name, o.rate)
 	} else if flag.Changed {
 		keys[adminapi.KeyMaxBytesPerSecond] = flag.Value.String()
+	}
+	if flag := cmd.Flag(flagFollowACLs); flag.Changed {
+		keys[adminapi.KeyFollowACLs] = flag.Value.String()
 	}
 	if o.create || cmd.Flags().Changed(flagSourceConfig) {
 		keys[adminapi.KeySource], err = readRemoteConfig(cmd, c, "source")
@@ -89,7 +96,11 @@ It prints the findings of kaas mirror check.
 
 The source's user needs Read, Describe and DescribeConfigs on the topics, and Describe on the groups. The command
 reads the key stores and config providers that FILE names, and sends the credentials to kaas, which stores them
-unencrypted. The source's addresses must be in the brokers' kaas.mirror.allowed.networks.`,
+unencrypted. The source's addresses must be in the brokers' kaas.mirror.allowed.networks.
+
+--follow-acls needs Describe and DescribeConfigs on the source cluster. The source's administrators then decide who
+has access here, until all topics are promoted. It copies no passwords, and leaves alone the principals of KafkaUsers,
+this cluster's own administrators, and the ACLs that the source never had.`,
 		Example: `Copy some topics, at up to 50 MB/s for each broker:
   echo bootstrap.servers=kafka-1:9092 > old.properties
   kaas mirror create old --source-config old.properties --topics 'orders|payments-.*' --max-bytes-per-second 50000000`,
@@ -130,11 +141,12 @@ func writeNewMirrors(p *page, created []admin.NewMirror) {
 func alterMirror(c *connection) *cobra.Command {
 	var options mirrorOptions
 	cmd := &cobra.Command{
-		Use: "alter NAME", Short: "Change a mirror's patterns, rate limit or credentials", SuggestFor: []string{"update", "edit", "set"},
+		Use: "alter NAME", Short: "Change a mirror's patterns, credentials or other options", SuggestFor: []string{"update", "edit", "set"},
 		Long: `kaas mirror alter changes the options that are given, and keeps the others.
 
 --source-config replaces all client properties, and must lead to the same cluster. The topic patterns only select
-new topics: to stop copying a topic, exclude it and then delete it, or promote it.`,
+new topics: to stop copying a topic, exclude it and then delete it, or promote it. --follow-acls=false keeps the
+ACLs and quotas as they are.`,
 		Args: oneName("mirror"), ValidArgsFunction: firstArgument(c.completeMirror),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			keys, err := options.keys(cmd, c)
@@ -142,7 +154,7 @@ new topics: to stop copying a topic, exclude it and then delete it, or promote i
 				return err
 			}
 			if len(keys) == 0 {
-				return usagef("nothing to change: write --source-config, --topics, --exclude-topics, --groups or --max-bytes-per-second")
+				return usagef("nothing to change: write --source-config, --topics, --exclude-topics, --groups, --max-bytes-per-second or --follow-acls")
 			}
 			return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
 				return client.ChangeMirror(ctx, args[0], admin.Altered, keys, options.dryRun)

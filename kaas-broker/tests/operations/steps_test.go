@@ -219,11 +219,20 @@ var mirrorSteps = []step{
 	{"mirror", 1, "commit", once, func(g *generator) string {
 		return line("source: commit moving %s 0", g.partitionIn(g.world.model.Source))
 	}},
-	{"mirror", 6, "kaas mirror create --source-config --topics --dry-run", repeatable, func(g *generator) string {
-		return line("admin: kaas mirror create %s --source-config=source%s", mirrorName, g.maybe(3, " --topics=[vx].*"))
+	{"mirror", 6, "kaas mirror create --source-config --topics --follow-acls --dry-run", repeatable, func(g *generator) string {
+		return line("admin: kaas mirror create %s --source-config=source%s%s", mirrorName, g.maybe(3, " --topics=[vx].*"), g.maybe(3, " --follow-acls"))
 	}},
-	{"mirror", 1, "kaas mirror alter --topics --dry-run", repeatable, func(g *generator) string {
-		return line("admin: kaas mirror alter %s --topics=%s", mirrorName, g.pick(".*", "or.*"))
+	{"mirror", 1, "kaas mirror alter --topics --follow-acls --dry-run", repeatable, func(g *generator) string {
+		return line("admin: kaas mirror alter %s %s", mirrorName, g.pick("--topics=.*", "--topics=or.*", "--follow-acls", "--follow-acls=false"))
+	}},
+	{"mirror", 1, "kaas acls create --allow --deny", once, func(g *generator) string {
+		return line("source: kaas acls create %s --%s='read topic orders'", model.SourceUser, g.pick("allow", "deny"))
+	}},
+	{"mirror", 1, "kaas acls delete --allow --deny", once, func(g *generator) string {
+		return line("source: kaas acls delete %s --%s='read topic orders'", model.SourceUser, g.pick("allow", "deny"))
+	}},
+	{"mirror", 3, "kaas mirror rehearse --prefix --remove --dry-run", once, func(g *generator) string {
+		return line("admin: kaas mirror rehearse %s --prefix=try-%s", mirrorName, g.maybe(2, " --remove"))
 	}},
 	{"mirror", 3, "kaas mirror promote --all --force --dry-run", repeatable, func(g *generator) string {
 		return line("admin: kaas mirror promote %s %s%s", mirrorName, g.pick("--all", g.topic(), g.topic()), g.maybe(2, " --force"))

@@ -117,7 +117,10 @@ func newWorld(t *testing.T, header string) *world {
 	w.machine["/backup"] = vfs.NewMem(0)
 	w.model = model.New(setup, time.Now())
 	if options["source"] != "" {
-		w.source = newSite(t, testcluster.Options{Seed: o.Seed, Brokers: 1, Beside: w.here.Cluster, Settings: settingsOf(w.model.Source.Setup)})
+		open := w.model.Source.Setup
+		open.Authorizer = false // it enforces ACLs, but has no passwords
+		settings := append(settingsOf(open), "authorizer.class.name="+config.StandardAuthorizer, "super.users=User:ANONYMOUS")
+		w.source = newSite(t, testcluster.Options{Seed: o.Seed, Brokers: 1, Beside: w.here.Cluster, Settings: settings})
 		w.source.Revive()
 		w.sourceFile = filepath.Join(t.TempDir(), "source.properties")
 		must.Succeed(t, os.WriteFile(w.sourceFile, []byte("bootstrap.servers="+w.source.Process(1).Address()), 0o600))

@@ -57,6 +57,10 @@ type KafkaMirrorSpec struct {
 	// Bytes per second that each broker may fetch. The default is no limit.
 	// +kubebuilder:validation:Minimum=0
 	MaxBytesPerSecond int64 `json:"maxBytesPerSecond,omitempty"`
+	// Copies the source's ACLs and quotas, and removes those that it revokes,
+	// until all topics are promoted. It leaves out the principals of KafkaUsers,
+	// and this cluster's own administrators. One mirror of a cluster can set it.
+	FollowACLs bool `json:"followAcls,omitempty"`
 	// Stops the copying. The topics stay readable.
 	Paused bool `json:"paused,omitempty"`
 	// Makes topics writable and ends their mirroring, which is final.

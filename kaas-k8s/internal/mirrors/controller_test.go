@@ -129,8 +129,8 @@ func (f *fixture) expect(kind, want string) {
 }
 
 func TestLifeOfAMirror(t *testing.T) {
-	run(t, spec{SourceSecret: "source", Topics: "t", ExcludeTopics: "x", Groups: "g", MaxBytesPerSecond: 7, Paused: true}, func(f *fixture) {
-		want := declare.DeclaredMirror{Name: "old", Source: []byte("a=1"), Topics: "t", ExcludeTopics: "x", Groups: "g", MaxBytesPerSecond: 7, Paused: true}
+	run(t, spec{SourceSecret: "source", Topics: "t", ExcludeTopics: "x", Groups: "g", MaxBytesPerSecond: 7, Paused: true, FollowACLs: true}, func(f *fixture) {
+		want := declare.DeclaredMirror{Name: "old", Source: []byte("a=1"), Topics: "t", ExcludeTopics: "x", Groups: "g", MaxBytesPerSecond: 7, Paused: true, FollowACLs: true}
 		check := func(step, ready string) {
 			f.t.Helper()
 			if f.expect("Ready", ready); !reflect.DeepEqual(f.declared["old"], want) {

@@ -76,7 +76,7 @@ func (r *reconciler) apply(ctx context.Context, o *v1alpha1.KafkaMirror) error {
 	}
 	d := declare.DeclaredMirror{
 		Name: o.Name, Source: source, Topics: o.Spec.Topics, ExcludeTopics: o.Spec.ExcludeTopics, Groups: o.Spec.Groups,
-		MaxBytesPerSecond: o.Spec.MaxBytesPerSecond, Paused: o.Spec.Paused,
+		MaxBytesPerSecond: o.Spec.MaxBytesPerSecond, Paused: o.Spec.Paused, FollowACLs: o.Spec.FollowACLs,
 	}
 	if p := o.Spec.Promote; p != nil {
 		d.Promote, d.Force = p.Topics, p.Force

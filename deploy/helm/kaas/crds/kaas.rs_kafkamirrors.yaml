@@ -82,6 +82,12 @@ spec:
                   is `__.*`.
                 maxLength: 4096
                 type: string
+              followAcls:
+                description: |-
+                  Copies the source's ACLs and quotas, and removes those that it revokes,
+                  until all topics are promoted. It leaves out the principals of KafkaUsers,
+                  and this cluster's own administrators. One mirror of a cluster can set it.
+                type: boolean
               groups:
                 description: |-
                   Regular expression for the groups whose offsets are copied. The default is

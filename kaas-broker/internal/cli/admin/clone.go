@@ -35,10 +35,7 @@ func (c *Client) CloneTopic(ctx context.Context, request adminapi.CloneTopic, pr
 		return []Outcome{topic}
 	}
 	topic.Warnings = append(topic.Warnings, pausedWarning(request.Target, "cloned"))
-	for _, p := range state.Damaged {
-		topic.Warnings = append(topic.Warnings, fmt.Sprintf("partition %s shares a damaged file with its source; see what a repair would lose with: "+
-			"kaas repair-partition --dry-run -- %s %d", partitionName(request.Target, p), request.Target, p))
-	}
+	topic.Warnings = append(topic.Warnings, damageWarnings(request.Target, state)...)
 	outcomes := append([]Outcome{topic}, seededGroups(request.Target, state)...)
 	switch others := (Outcome{Name: "groups", Action: Altered}); {
 	case state.DeniedGroups > 0:
@@ -72,6 +69,14 @@ func offsetChanges(topic string, g adminapi.GroupOffsets) (changes []Change) {
 func pausedWarning(topic, how string) string {
 	return fmt.Sprintf("retention and compaction of %s are OFF, or they could delete the %s records; turn them on with: %s",
 		topic, how, topicconfig.ResumeCommand(topic))
+}
+
+func damageWarnings(topic string, state adminapi.CloneState) (warnings []string) {
+	for _, p := range state.Damaged {
+		warnings = append(warnings, fmt.Sprintf("partition %s shares a damaged file with its source; see what a repair would lose with: "+
+			"kaas repair-partition --dry-run -- %s %d", partitionName(topic, p), topic, p))
+	}
+	return warnings
 }
 
 func denyWarnings(request adminapi.CloneTopic, state adminapi.CloneState) []string {

@@ -144,7 +144,7 @@ func (c *Client) CreateMirror(ctx context.Context, name string, options map[stri
 func MirrorOptions(s *adminapi.MirrorStatus) map[string]string {
 	return map[string]string{
 		adminapi.KeyTopics: s.TopicPattern, adminapi.KeyExcludeTopics: s.ExcludeTopicPattern, adminapi.KeyGroups: s.GroupPattern,
-		adminapi.KeyMaxBytesPerSecond: strconv.FormatInt(s.MaxBytesPerSecond, 10),
+		adminapi.KeyMaxBytesPerSecond: strconv.FormatInt(s.MaxBytesPerSecond, 10), adminapi.KeyFollowACLs: strconv.FormatBool(s.FollowACLs),
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/audit"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/mirror/source"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/access"
@@ -50,6 +51,8 @@ type Options struct {
 	RemoteOwner *remoteowner.Monitor
 	// SourceDialer connects to the sources of mirrors.
 	SourceDialer source.Dialer
+	// Audit gets the ACLs and quotas that mirrors change.
+	Audit *audit.Log
 	// Elected runs during each term, until its context ends.
 	Elected func(context.Context, *Term)
 	// MissingData is broker.Options.MissingData.

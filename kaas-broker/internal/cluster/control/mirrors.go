@@ -13,6 +13,7 @@ func (t *Term) mirrorOptions() mirror.Options {
 		ClusterID: cmp.Or(t.Config.AdvertisedClusterID, t.Stores.Cluster.ClusterID()), Assignments: t.assignments, Topics: t.store,
 		Policy: t.Policies.Current, ChangePolicy: t.changePolicy, Settings: t.Settings.Values,
 		ProducerIDs: t.Stores.Cluster, Brokers: t.brokers.Mirrors(), Dialer: t.SourceDialer, Logger: t.Logger,
+		Authorization: t.Config.Authorization, Audit: t.Audit,
 		StreamsEnabled: func() bool { return t.Config.Groups.Streams.Enabled },
 	}
 }

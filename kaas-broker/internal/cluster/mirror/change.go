@@ -93,6 +93,7 @@ func checkPattern(key, pattern string) error {
 // setOptions checks the options among keys, and puts them into a definition.
 func setOptions(d *policy.Mirror, keys map[string]string) error {
 	patterns := map[string]*string{adminapi.KeyTopics: &d.Topics, adminapi.KeyExcludeTopics: &d.ExcludeTopics, adminapi.KeyGroups: &d.Groups}
+	switches := map[string]*bool{adminapi.KeyPaused: &d.Paused, adminapi.KeyFollowACLs: &d.Access.Follow}
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		var err error
 		switch value := keys[key]; key {
@@ -109,8 +110,8 @@ func setOptions(d *policy.Mirror, keys map[string]string) error {
 			if err != nil || d.MaxBytesPerSecond < 0 {
 				return refuse("%s must be a number of bytes, or 0 for no limit", key)
 			}
-		case adminapi.KeyPaused:
-			d.Paused, err = strconv.ParseBool(value)
+		case adminapi.KeyPaused, adminapi.KeyFollowACLs:
+			*switches[key], err = strconv.ParseBool(value)
 			if err != nil {
 				return refuse("%s must be true or false", key)
 			}
@@ -160,7 +161,7 @@ func (g *Manager) create(ctx context.Context, name string, keys map[string]strin
 	if err := setOptions(&d, keys); err != nil {
 		return err
 	}
-	if exists, err := checkNew(o.Policy(), name, d); exists || err != nil {
+	if exists, err := o.checkNew(o.Policy(), name, d); exists || err != nil {
 		return err
 	}
 	d.ClusterID, err = o.identify(ctx, d)
@@ -179,7 +180,7 @@ func (g *Manager) create(ctx context.Context, name string, keys map[string]strin
 		return err
 	}
 	err = o.changePolicy(ctx, func(next *policy.Policy) error {
-		exists, err := checkNew(next, name, d)
+		exists, err := o.checkNew(next, name, d)
 		if !exists && err == nil {
 			next.Mirrors[name] = d
 		}
@@ -193,7 +194,7 @@ func (g *Manager) create(ctx context.Context, name string, keys map[string]strin
 
 // checkNew accepts an existing mirror with the same options, so that a client can repeat its
 // request.
-func checkNew(p *policy.Policy, name string, d policy.Mirror) (exists bool, _ error) {
+func (o *Options) checkNew(p *policy.Policy, name string, d policy.Mirror) (exists bool, _ error) {
 	present, exists := p.Mirrors[name]
 	d.ClusterID = present.ClusterID
 	switch {
@@ -204,7 +205,7 @@ func checkNew(p *policy.Policy, name string, d policy.Mirror) (exists bool, _ er
 	case !exists && len(p.Mirrors) >= maxMirrors:
 		return false, refuse("a cluster can have %d mirrors; delete one first", maxMirrors)
 	}
-	return exists, nil
+	return exists, o.checkFollower(p, name, d)
 }
 
 // alter sets options. Only new client properties need the source. digest is that of the declaration
@@ -213,6 +214,9 @@ func (m *mirror) alter(ctx context.Context, keys map[string]string, digest strin
 	before := m.definition()
 	after := before
 	err := setOptions(&after, keys)
+	if err == nil {
+		err = m.checkFollower(m.Policy(), m.name, after)
+	}
 	if err == nil && after.Source != before.Source {
 		_, err = m.identify(ctx, after)
 	}
@@ -220,9 +224,10 @@ func (m *mirror) alter(ctx context.Context, keys map[string]string, digest strin
 		return err
 	}
 	return m.exclusively(ctx, func() error {
-		err := m.edit(ctx, func(d *policy.Mirror) {
+		err := m.editChecked(ctx, func(p *policy.Policy, d *policy.Mirror) error {
 			_ = setOptions(d, keys) // checked above
 			d.Declared.Digest = cmp.Or(digest, d.Declared.Digest)
+			return m.checkFollower(p, m.name, *d)
 		})
 		if err == nil {
 			m.log.Info().Strs("keys", slices.Sorted(maps.Keys(keys))).Bool("paused", after.Paused).Msg("mirror altered")
@@ -262,6 +267,9 @@ func (m *mirror) changePromotion(ctx context.Context, action string, topics []st
 func (g *Manager) delete(ctx context.Context, m *mirror, validateOnly bool) error {
 	if rows := m.following(); len(rows) > 0 {
 		return refuse("topics still follow the source (%[1]s); run kaas mirror promote --all %[2]s, or pause the mirror and delete them", some(namesOf(rows)), m.name)
+	}
+	if clones := m.clones(); len(clones) > 0 {
+		return refuse("a rehearsal still has clones; run kaas mirror rehearse %s --remove --prefix=%s", m.name, clones[0].Prefix)
 	}
 	if validateOnly {
 		return nil

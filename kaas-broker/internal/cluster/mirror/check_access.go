@@ -1,18 +1,15 @@
 package mirror
 
 import (
-	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/mirror/source"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/access"
 )
 
@@ -49,70 +46,87 @@ func (c *checker) checkAuthorizer(theirs brokerSettings) {
 	}
 }
 
+// removalAdvice is for what a failover would bring back, if the source has removed it.
+func removalAdvice(command string) string {
+	return "if they were removed on the source, run " + command + " here"
+}
+
 func (c *checker) checkACLs(ctx context.Context) error {
-	response, err := ask[*kmsg.DescribeACLsResponse](ctx, c.remote, &kmsg.DescribeACLsRequest{
-		ResourceType: kmsg.ACLResourceTypeAny, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
-		Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny,
-	})
-	if err != nil || response.ErrorCode == kerr.SecurityDisabled.Code {
+	ours := c.Policy().Rules
+	theirs, err := c.remote.acls(ctx)
+	if errors.Is(err, errNoAuthorizer) && len(ours) == 0 {
+		return nil
+	}
+	if err != nil {
 		return err
 	}
-	ours := map[auth.Rule]bool{}
-	for _, rule := range c.Policy().Rules {
-		ours[rule] = true
-	}
 	var missing, invalid []string
-	for _, rule := range access.DescribedACLs(response) {
-		if access.CheckACL(rule) != nil {
+	for _, rule := range lacking(ours, theirs) {
+		if access.CheckCopyable(rule) != nil {
 			invalid = append(invalid, rule.Principal)
-		} else if !ours[rule] {
+		} else {
 			missing = append(missing, rule.Principal)
 		}
 	}
-	if len(missing) > 0 {
-		c.warn(adminapi.ACLsMissing, "principals have ACLs on the source that are missing here", "run kaas mirror copy-acls", setOf(missing)...)
+	c.warnOfAny(adminapi.ACLsMissing, "principals have ACLs on the source that are missing here", "run kaas mirror copy-acls", missing)
+	c.warnOfAny(adminapi.ACLsMissing, "principals have ACLs on the source that kaas refuses, such as those for a host name",
+		"kaas mirror copy-acls --dry-run lists them; replace them on the source", invalid)
+	onlyHere := map[auth.Permission][]string{}
+	for _, rule := range lacking(theirs, ours) {
+		onlyHere[rule.Permission] = append(onlyHere[rule.Permission], aclText(rule))
 	}
-	if len(invalid) > 0 {
-		c.warn(adminapi.ACLsMissing, "principals have ACLs on the source that kaas refuses, such as those for a host name",
-			"kaas mirror copy-acls --dry-run lists them; replace them on the source", setOf(invalid)...)
-	}
-	return source.ErrorFor(response.ErrorCode)
+	c.warnOfAny(adminapi.ACLsOnlyHere, "ACLs exist only here, and would give access after a failover", removalAdvice("kaas acls delete"), onlyHere[auth.Allow])
+	c.warnOfAny(adminapi.ACLsOnlyHere, "ACLs exist only here, and would deny access after a failover",
+		"if their principals should have that access, run kaas acls delete here", onlyHere[auth.Deny])
+	return nil
 }
 
 func (c *checker) checkUsers(ctx context.Context) error {
-	// An empty list means all users, as a null one does. Kafka 4.3.1 never answers if it denies the latter.
-	request := &kmsg.DescribeUserSCRAMCredentialsRequest{Users: []kmsg.DescribeUserSCRAMCredentialsRequestUser{}}
-	response, err := ask[*kmsg.DescribeUserSCRAMCredentialsResponse](ctx, c.remote, request)
+	theirs, err := c.remote.users(ctx)
 	if err != nil {
 		return err
 	}
-	for _, result := range response.Results {
-		if len(c.Policy().Users[result.User]) == 0 {
-			c.warn(adminapi.UsersMissing, "SCRAM users have no password here, and the source does not reveal theirs", "create them with kaas users add", result.User)
-		}
-	}
-	return source.ErrorFor(response.ErrorCode)
+	users := c.Policy().Users
+	ours := filter(slices.Sorted(maps.Keys(users)), func(name string) bool { return len(users[name]) > 0 })
+	c.warnOfAny(adminapi.UsersMissing, "SCRAM users have no password here, and the source does not reveal theirs",
+		"create them with kaas users add", without(theirs, ours))
+	c.warnOfAny(adminapi.UsersOnlyHere, "SCRAM users exist only here, and could log in after a failover", removalAdvice("kaas users remove"), without(ours, theirs))
+	return nil
 }
 
 func (c *checker) checkQuotas(ctx context.Context) error {
-	response, err := ask[*kmsg.DescribeClientQuotasResponse](ctx, c.remote, kmsg.NewPtrDescribeClientQuotasRequest())
+	theirs, refused, err := c.remote.limits(ctx)
 	if err != nil {
 		return err
 	}
-	ours := map[auth.Entity]map[string]float64{}
-	for _, quota := range c.Policy().Quotas {
-		ours[quota.Entity] = quota.Limits
+	ours := limitsOf(c.Policy().Quotas)
+	setHere, setThere := map[limitName]bool{}, map[limitName]bool{}
+	for _, l := range ours {
+		setHere[l.limitName] = true
 	}
-	for _, entry := range response.Entries {
-		names, parts := map[string]string{}, []string{}
-		for _, part := range entry.Entity {
-			names[part.Type] = *cmp.Or(part.Name, new(auth.Default))
-			parts = append(parts, part.Type+"="+names[part.Type])
-		}
-		limits := ours[auth.Entity{User: names["user"], ClientID: names["client-id"], IP: names["ip"]}]
-		if slices.ContainsFunc(entry.Values, func(v kmsg.DescribeClientQuotasResponseEntryValue) bool { return limits[v.Key] != v.Value }) {
-			c.warn(adminapi.QuotasMissing, "quotas of the source are missing or different here", "run kaas mirror copy-acls", strings.Join(parts, " "))
+	var missing, different, onlyHere []string
+	for _, l := range lacking(ours, theirs) {
+		setThere[l.limitName] = true
+		if setHere[l.limitName] {
+			different = append(different, l.String())
+		} else {
+			missing = append(missing, entityText(l.entity))
 		}
 	}
-	return source.ErrorFor(response.ErrorCode)
+	for _, l := range lacking(theirs, ours) {
+		if !setThere[l.limitName] {
+			onlyHere = append(onlyHere, l.String())
+		}
+	}
+	c.warnOfAny(adminapi.QuotasMissing, "quotas of the source are missing here", "run kaas mirror copy-acls", missing)
+	c.warnOfAny(adminapi.QuotasMissing, "quotas of the source have another value here", "run kaas quotas set", different)
+	c.warnOfAny(adminapi.QuotasMissing, "the source has quotas that kaas refuses", "replace them on the source", refused)
+	c.warnOfAny(adminapi.QuotasOnlyHere, "quotas exist only here", removalAdvice("kaas quotas delete"), onlyHere)
+	return nil
+}
+
+func (c *checker) warnOfAny(kind adminapi.FindingKind, message, advice string, names []string) {
+	if len(names) > 0 {
+		c.warn(kind, message, advice, setOf(names)...)
+	}
 }

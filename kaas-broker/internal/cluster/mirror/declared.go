@@ -63,10 +63,15 @@ func (g *Manager) declareOptions(ctx context.Context, d declare.DeclaredMirror) 
 	if d.Source == nil {
 		keys[adminapi.KeySource] = present.Source
 	}
+	// The digest has this option only if it is set, so that an upgrade does not apply a declaration again.
+	if d.FollowACLs {
+		keys[adminapi.KeyFollowACLs] = "true"
+	}
 	digest := fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q", keys))) // fmt sorts the keys
 	if digest == present.Declared.Digest {
 		return nil
 	}
+	keys[adminapi.KeyFollowACLs] = strconv.FormatBool(d.FollowACLs)
 	if m, err := g.find(d.Name); err == nil {
 		return m.alter(ctx, keys, digest, false)
 	}

@@ -1,6 +1,6 @@
 // Package mirror is the active controller's part of following another cluster. It copies topics,
-// settings and group offsets, promotes topics, and reports the status. The leaders copy the records
-// (package fetcher), and package adminapi defines the requests.
+// settings, group offsets, ACLs and quotas, promotes topics, and reports the status. The leaders copy
+// the records (package fetcher), and package adminapi defines the requests.
 //
 // Every decision is in the policy or the assignment, and the policy is written first. The rest is
 // measured again by the next controller, so a term may end between any two writes.

@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/progress"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/audit"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/mirror/source"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/active"
@@ -35,11 +36,14 @@ type Options struct {
 	ChangePolicy func(context.Context, func(next *policy.Policy) error) (*policy.Policy, error)
 	// Settings are the broker settings in force, which give topics their defaults.
 	Settings func() config.Values
+	// Authorization is that of this broker.
+	Authorization config.Authorization
 	// StreamsEnabled reports whether applications can use the Streams rebalance protocol here.
 	StreamsEnabled func() bool
 	ProducerIDs    ProducerIDs
 	Brokers        Brokers
 	Dialer         source.Dialer
+	Audit          *audit.Log
 	Logger         zerolog.Logger
 }
 

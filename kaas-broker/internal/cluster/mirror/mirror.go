@@ -61,6 +61,8 @@ type observations struct {
 	offsetsNote string
 	noGroups    bool // the source lists none
 
+	access accessState
+
 	promotedAt     time.Time // of the last promotion
 	forced         map[uuid.UUID]bool
 	promotedGroups map[uuid.UUID]adminapi.PromotedGroups
@@ -106,14 +108,22 @@ func (m *mirror) exclusively(ctx context.Context, change func() error) error {
 //
 // The change is one write of the policy, for which the policy store checks the controller's claim.
 func (m *mirror) edit(ctx context.Context, edit func(*policy.Mirror)) error {
+	return m.editChecked(ctx, func(_ *policy.Policy, d *policy.Mirror) error {
+		edit(d)
+		return nil
+	})
+}
+
+// editChecked is edit for a change that depends on the rest of the policy. An error changes nothing.
+func (m *mirror) editChecked(ctx context.Context, edit func(*policy.Policy, *policy.Mirror) error) error {
 	return m.changePolicy(ctx, func(next *policy.Policy) error {
 		d, defined := next.Mirrors[m.name]
 		if !defined {
 			return notFound(m.name)
 		}
-		edit(&d)
+		err := edit(next, &d)
 		next.Mirrors[m.name] = d
-		return nil
+		return err
 	})
 }
 

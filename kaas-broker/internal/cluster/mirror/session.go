@@ -36,11 +36,11 @@ const (
 type scope struct {
 	properties, clusterID         string
 	topics, excludeTopics, groups string
-	paused                        bool
+	paused, followACLs            bool
 }
 
 func scopeOf(d policy.Mirror) scope {
-	return scope{d.Source, d.ClusterID, d.Topics, d.ExcludeTopics, d.Groups, d.Paused}
+	return scope{d.Source, d.ClusterID, d.Topics, d.ExcludeTopics, d.Groups, d.Paused, d.Access.Follow}
 }
 
 // session is the background work of a mirror under one scope.
@@ -81,7 +81,10 @@ func (s *session) commit(ctx context.Context, change func() error) error {
 func (s *session) run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
-	s.record(func(o *observations) { clear(o.errors[:]) })
+	s.record(func(o *observations) {
+		clear(o.errors[:])
+		o.access = accessState{}
+	})
 	work.Go(func() { s.followLeaders(ctx) })
 	if s.scope.paused {
 		return
@@ -93,6 +96,9 @@ func (s *session) run(ctx context.Context) {
 		return
 	}
 	work.Go(func() { s.repeat(ctx, promotionsTask, pollInterval, s.wakePromotions, s.advancePromotions) })
+	if s.scope.followACLs {
+		work.Go(func() { s.followAccess(ctx) })
+	}
 	startOffsets := sync.OnceFunc(func() {
 		work.Go(func() { s.repeat(ctx, offsetsTask, offsetsInterval, nil, s.copyOffsets) })
 	})

@@ -60,6 +60,8 @@ func (v *view) build() adminapi.MirrorStatus {
 	if warning := epochWarning(v.listing); warning != "" && !d.Final {
 		s.EpochWarning, s.Warnings = warning, append(s.Warnings, warning)
 	}
+	v.access.describe(&s, d)
+	s.Clones = v.clones()
 	if v.err != nil {
 		s.SourceError, s.SourceErrorSeconds = v.err.Error(), time.Since(v.failingSince).Seconds()
 	}

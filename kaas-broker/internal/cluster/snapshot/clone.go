@@ -24,13 +24,16 @@ func (m *Manager) Clone(ctx context.Context, request adminapi.CloneTopic, mayRea
 	if id, err := uuid.Parse(request.Request); err != nil || id.String() != request.Request {
 		return adminapi.CloneState{}, adminapi.Refuse(kerr.InvalidRequest, "a clone needs a UUID for its request")
 	}
+	if err := checkRehearsal(request); err != nil {
+		return adminapi.CloneState{}, err
+	}
 	if m.inMemory() {
 		return adminapi.CloneState{}, adminapi.Refuse(kerr.InvalidRequest, "this broker keeps its records in memory; a clone needs --data-dir")
 	}
 	if state, known, err := m.advanceClone(request, nil, nil); known {
 		return state, err
 	}
-	if _, made := m.Topics.Made(metastore.WithRequest(ctx, request.Request), request.Target); made {
+	if _, made := m.Topics.Made(metastore.WithRequest(ctx, rowRequest(request)), request.Target); made {
 		return adminapi.CloneState{Ended: true, GroupsUnknown: request.Groups}, nil
 	}
 	partitions, err := m.checkClone(ctx, request)
@@ -110,7 +113,10 @@ func (m *Manager) checkClone(ctx context.Context, request adminapi.CloneTopic) (
 }
 
 func newClone(request adminapi.CloneTopic, source *assignment.Topic, volumes []string) metastore.NewClone {
-	return metastore.NewClone{Name: request.Target, Source: source, Volumes: volumes, Request: request.Request, ReplaceEmpty: request.ReplaceEmpty}
+	return metastore.NewClone{
+		Name: request.Target, Source: source, Volumes: volumes, Request: rowRequest(request),
+		ReplaceEmpty: request.ReplaceEmpty && request.Rehearsal == nil, Promoted: request.Rehearsal != nil,
+	}
 }
 
 // checkTarget refuses a name, settings or volumes that the clone cannot get.

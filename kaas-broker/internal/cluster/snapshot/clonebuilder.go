@@ -206,6 +206,11 @@ func (b *cloneBuilder) replaySlots(ctx context.Context) (slotreplay.Commits, err
 		// Only an import and the controller's seeding can write the offsets of share groups.
 		b.result.Groups = b.source.groups(states, commits, b.request.Import != nil || b.request.SeedGroups)
 	}
+	if r := b.request.Rehearsal; r != nil {
+		for i := range b.result.Groups {
+			b.result.Groups[i].Group = r.Prefix + b.result.Groups[i].Group
+		}
+	}
 	return commits, nil
 }
 
@@ -219,7 +224,13 @@ func (b *cloneBuilder) endTransactions(ctx context.Context, p snapshots.Located,
 		b.noteDamaged(p.Index)
 	}
 	decided := func(open storage.ProducerState) bool { return commits.Include(open, p.TopicID, p.Index) }
-	if err = partition.SettleTransactions(ctx, decided, func(storage.ProducerState) {}); err == nil {
+	if b.request.Rehearsal != nil {
+		err = partition.Promote(ctx)
+	}
+	if err == nil {
+		err = partition.SettleTransactions(ctx, decided, func(storage.ProducerState) {})
+	}
+	if err == nil {
 		err = b.detach(ctx, p, partition)
 	}
 	if err == nil {

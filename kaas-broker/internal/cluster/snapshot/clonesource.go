@@ -27,6 +27,8 @@ type sourceReader func(roots snapshots.Roots, work func(*source) error) error
 
 func findSource(a *assignment.Assignment, request adminapi.CloneTopic) (*assignment.Topic, error) {
 	switch row, found := a.Named(request.Source); {
+	case found && request.Rehearsal != nil && row.Mirror.Name != request.Rehearsal.Mirror:
+		return nil, adminapi.Refuse(kerr.UnknownTopicOrPartition, "topic %s does not belong to mirror %s", request.Source, request.Rehearsal.Mirror)
 	case found && row.State == assignment.Live:
 		return row, nil
 	case request.Snapshot != "":

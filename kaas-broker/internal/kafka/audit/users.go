@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-auth"
 )
 
 // User names a user as a resource.
@@ -37,9 +39,16 @@ func (c changes) deleteACLs(request *kmsg.DeleteACLsRequest, response *kmsg.Dele
 }
 
 func (c changes) addACL(acl kmsg.CreateACLsRequestCreation, code int16) {
-	details := fmt.Sprintf("%s %s; pattern=%s; host=%s; principal=%s",
-		acl.PermissionType, acl.Operation, acl.ResourcePatternType, acl.Host, acl.Principal)
-	c.add(acl.ResourceType.String()+":"+acl.ResourceName, details, code)
+	c.add(acl.ResourceType.String()+":"+acl.ResourceName, aclDetails(acl.PermissionType, acl.Operation, acl.ResourcePatternType, acl.Host, acl.Principal), code)
+}
+
+// DeclaredACL is Declared for an ACL that was created or deleted.
+func (l *Log) DeclaredACL(by, operation string, r auth.Rule) {
+	l.Declared(by, operation, r.Resource.String()+":"+r.Name, aclDetails(r.Permission, r.Operation, r.Pattern, r.Host, r.Principal), nil)
+}
+
+func aclDetails(permission, operation, pattern fmt.Stringer, host, principal string) string {
+	return fmt.Sprintf("%s %s; pattern=%s; host=%s; principal=%s", permission, operation, pattern, host, principal)
 }
 
 func (c changes) alterCredentials(request *kmsg.AlterUserSCRAMCredentialsRequest, response *kmsg.AlterUserSCRAMCredentialsResponse) {

@@ -30,6 +30,8 @@ type NewClone struct {
 	ID uuid.UUID
 	// ReplaceEmpty lets the clone replace a topic of its name that never had a record.
 	ReplaceEmpty bool
+	// Promoted allows a source that follows a mirror, because the caller promotes the clone's partitions.
+	Promoted bool
 }
 
 // NewTopicID returns a random id that a topic can have.
@@ -101,8 +103,8 @@ func (s *Store) checkClone(draft *assignment.Draft, n NewClone) error {
 	case n.Source.Name == catalog.OffsetsTopic || n.Name == catalog.OffsetsTopic:
 		err = fmt.Errorf("%w: %s is only a copy of the committed offsets, and can be neither the source nor the name of a clone",
 			catalog.ErrInvalidName, catalog.OffsetsTopic)
-	case n.Source.Mirror.Follows():
-		err = fmt.Errorf("%w: topic %s follows the mirror %s; clone it after its promotion", ErrMirrored, n.Source.Name, n.Source.Mirror.Name)
+	case n.Source.Mirror.Follows() && !n.Promoted:
+		err = fmt.Errorf("%w: topic %s follows the mirror %s; clone it after its promotion, or with kaas mirror rehearse", ErrMirrored, n.Source.Name, n.Source.Mirror.Name)
 	case deletedSince(draft, n.Request)[n.Name]:
 		err = fmt.Errorf("%w: the clone was deleted as soon as it was complete", ErrUnknownTopic)
 	}

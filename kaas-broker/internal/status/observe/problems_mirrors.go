@@ -49,6 +49,8 @@ func copyProblems(m *adminapi.MirrorStatus) (f findings) {
 		f.addf(declare.MirrorStalled, "cannot read its source: check the network, the credentials and the ACLs there")
 	case stalled != nil:
 		f.topicf(declare.MirrorStalled, stalled.Name, "has stalled: topic %s: %s", stalled.Name, stalled.Note)
+	case m.ACLsErrorSeconds >= sourceGrace.Seconds():
+		f.addf(declare.MirrorStalled, "cannot follow the ACLs and quotas of its source, so it misses revocations")
 	}
 	if m.LagSeconds > maxMirrorLag.Seconds() {
 		f.addf(declare.MirrorBehind, "is %.0f minutes behind its source", m.LagSeconds/60)

@@ -48,6 +48,7 @@ func (m *Model) Check(here, source *View) Result {
 		c.Cluster, c.view = c.Model.Source, source
 		c.checkCluster()
 		c.follow()
+		c.followACLs()
 	}
 	c.Cluster, c.view = c.Here, here
 	c.checkCluster()

@@ -14,6 +14,9 @@ type Mirror struct {
 	name, topics  string
 	paused, final bool
 	promoted      map[string]bool
+	followsACLs   bool
+	followed      map[ACL]bool
+	clones        map[int]bool // by serial
 }
 
 const (
@@ -24,7 +27,8 @@ const (
 
 var mirrorRules = map[string]rule{
 	"kaas mirror create":    (*step).createMirror,
-	"kaas mirror alter":     onMirror(func(s *step) error { s.Mirror.topics = s.Value("topics"); return nil }),
+	"kaas mirror alter":     onMirror((*step).alterMirror),
+	"kaas mirror rehearse":  onMirror((*step).rehearse),
 	"kaas mirror pause":     onMirror(func(s *step) error { s.Mirror.paused = true; return nil }),
 	"kaas mirror resume":    onMirror(func(s *step) error { s.Mirror.paused = false; return nil }),
 	"kaas mirror promote":   onMirror((*step).promote),
@@ -34,7 +38,7 @@ var mirrorRules = map[string]rule{
 	"kaas mirror check":     onMirror(func(s *step) error { s.mayFailIf(true); return nil }), // its exit code is a finding
 	"kaas mirror push":      (*step).push,
 	"kaas mirror list":      changesNothing,
-	"kaas mirror copy-acls": changesNothing, // the source has none
+	"kaas mirror copy-acls": func(s *step) error { return unplayableIf(len(s.Model.Source.ACLs) > 0) },
 }
 
 func onMirror(r rule) rule {
@@ -50,8 +54,13 @@ func (s *step) createMirror() error {
 	if s.Mirror != nil {
 		return errNoEffect
 	}
-	s.Mirror = &Mirror{name: s.Args[0], topics: cmp.Or(s.Value("topics"), ".*"), promoted: map[string]bool{}}
-	return nil
+	s.Mirror = &Mirror{name: s.Args[0], topics: cmp.Or(s.Value("topics"), ".*"), promoted: map[string]bool{}, clones: map[int]bool{}}
+	return s.setFollowACLs()
+}
+
+func (s *step) alterMirror() error {
+	s.Mirror.topics = cmp.Or(s.Value("topics"), s.Mirror.topics)
+	return s.setFollowACLs()
 }
 
 func (m *Mirror) selects(topic string) bool {
@@ -61,7 +70,11 @@ func (m *Mirror) selects(topic string) bool {
 // follow brings the mirror's topics up to date.
 func (m *Model) follow() {
 	c := m.Here
-	if c.Mirror == nil || c.Mirror.paused {
+	if c.Mirror == nil {
+		return
+	}
+	c.forgetDeletedClones()
+	if c.Mirror.paused {
 		return
 	}
 	for _, source := range m.Source.stored() {
@@ -161,6 +174,9 @@ func (s *step) resync() error {
 }
 
 func (s *step) deleteMirror() error {
+	if len(s.clones()) > 0 {
+		return errors.New("a rehearsal still has clones")
+	}
 	s.Mirror = nil
 	for _, t := range s.stored() {
 		if t.follows && t.deletion == nil {

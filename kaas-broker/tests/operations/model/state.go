@@ -179,7 +179,7 @@ type Snapshot struct {
 // New returns the model of empty clusters.
 func New(setup Setup, now time.Time) *Model {
 	const year = 365 * 24 * time.Hour
-	source := Setup{Brokers: 1, Volumes: []string{defaultVolume}, OffsetsRetention: year}
+	source := Setup{Brokers: 1, Volumes: []string{defaultVolume}, OffsetsRetention: year, Authorizer: true}
 	return &Model{
 		Here: newCluster(setup), Source: newCluster(source), Backups: map[string]*Snapshot{},
 		clock: clock{now: now, began: now, started: now}, usedIDs: map[string]bool{}, untiered: map[int]time.Time{},
