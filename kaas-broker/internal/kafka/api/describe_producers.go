@@ -14,7 +14,6 @@ package api
 
 import (
 	"context"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -29,7 +28,7 @@ func (h *Handlers) describeProducers(ctx context.Context, r *protocol.Request, r
 	snapshot := h.Catalog.Snapshot()
 	budget := budgetFor(r)
 	defer budget.fit()
-	listing := producerListing{budget: budget, now: h.ExpiryClock(), copying: make(chan struct{}, 1)}
+	var asked []*askedProducers
 	var queries []leaderQuery
 	response.Topics = make([]kmsg.DescribeProducersResponseTopic, len(request.Topics))
 	for t, wanted := range request.Topics {
@@ -48,54 +47,51 @@ func (h *Handlers) describeProducers(ctx context.Context, r *protocol.Request, r
 				row.ErrorCode, row.ErrorMessage = plainly(err)
 				continue
 			}
-			queries = append(queries, listing.query(topic, row))
+			partition := &askedProducers{topic: topic, row: row}
+			asked = append(asked, partition)
+			queries = append(queries, leaderQuery{topic: topic, index: index, answer: partition.keepLog, reply: partition.setError})
 		}
 	}
 	h.asLeader(ctx, r, queries)
+	// The producers are copied in the order of the request, so the budget goes to its first partitions,
+	// and only one copy is in memory before it is charged.
+	for _, partition := range asked {
+		if partition.row.ErrorCode == 0 {
+			partition.setError(h.producersOf(ctx, budget, partition))
+		}
+	}
 	return response, ctx.Err()
 }
 
-// producerListing lists the producers of one request's partitions.
-type producerListing struct {
-	budget *responseBudget
-	now    time.Time // by the clock of expiry
-	// copying lets only one partition's producers be in memory before they are charged to the budget.
-	// It is a channel, because its holder may wait for memory.
-	copying chan struct{}
+// askedProducers is one partition of a request.
+type askedProducers struct {
+	topic *catalog.Topic
+	row   *kmsg.DescribeProducersResponseTopicPartition
+	log   *storage.Partition
 }
 
-func (l *producerListing) query(topic *catalog.Topic, row *kmsg.DescribeProducersResponseTopicPartition) leaderQuery {
-	var producers []storage.ProducerState
-	return leaderQuery{
-		topic: topic,
-		index: row.Partition,
-		answer: func(ctx context.Context, p *storage.Partition) (err error) {
-			producers, err = l.copyProducers(ctx, p)
-			return err
-		},
-		reply: func(err error) {
-			row.ErrorCode = codeOf(err)
-			if err == nil {
-				addActiveProducers(row, producers, l.now.Add(-topic.Effective.ProducerExpiry).UnixMilli())
-			}
-			producers = nil // The query outlives its reply.
-		},
+func (a *askedProducers) keepLog(_ context.Context, p *storage.Partition) error {
+	a.log = p
+	return nil
+}
+
+func (a *askedProducers) setError(err error) { a.row.ErrorCode = codeOf(err) }
+
+// producersOf fills in the producers of a partition whose claim has been checked.
+func (h *Handlers) producersOf(ctx context.Context, budget *responseBudget, partition *askedProducers) error {
+	if err := budget.left(); err != nil {
+		return err
 	}
-}
-
-func (l *producerListing) copyProducers(ctx context.Context, p *storage.Partition) ([]storage.ProducerState, error) {
-	l.copying <- struct{}{}
-	defer func() { <-l.copying }()
-	if err := l.budget.left(); err != nil {
-		return nil, err
+	producers := partition.log.Producers()
+	if err := partition.log.Err(); err != nil { // The leadership has ended since the check.
+		return err
 	}
-	producers := p.Producers()
-	return producers, l.budget.take(ctx, rowBytes*len(producers))
-}
-
-// addActiveProducers omits expired producers. The log drops them at its next checkpoint, which an idle
-// partition never reaches.
-func addActiveProducers(row *kmsg.DescribeProducersResponseTopicPartition, producers []storage.ProducerState, expiredAt int64) {
+	if err := budget.take(ctx, rowBytes*len(producers)); err != nil {
+		return err
+	}
+	// The log drops expired producers at its next checkpoint, which an idle partition never reaches.
+	expiredAt := h.ExpiryClock().Add(-partition.topic.Effective.ProducerExpiry).UnixMilli()
+	row := partition.row
 	for _, known := range producers {
 		if known.LastSeen <= expiredAt && known.TransactionStart < 0 {
 			continue
@@ -105,4 +101,5 @@ func addActiveProducers(row *kmsg.DescribeProducersResponseTopicPartition, produ
 			CoordinatorEpoch: known.CoordinatorEpoch, CurrentTxnStartOffset: known.TransactionStart,
 		})
 	}
+	return nil
 }
