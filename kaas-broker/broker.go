@@ -24,6 +24,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/sharesession"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/streamsapps"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/throttle"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/commitguard"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/deadletter"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/mirror/fetcher"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/offsetecho"
@@ -87,6 +88,7 @@ type Broker struct {
 	remote      remoteTier
 	partitions  *ownership.Manager
 	groups      *coordinator.Coordinator
+	repairer    *commitguard.Repairer
 	fetcher     *fetcher.Fetcher
 	producerIDs *producerids.Allocator
 	snapshots   *snapshotpart.Participant

@@ -65,6 +65,7 @@ func (b *Broker) Run(ctx context.Context) error {
 func (b *Broker) tasks() map[string]func(context.Context) error {
 	tasks := map[string]func(context.Context) error{
 		"partitions":      b.partitions.Run,
+		"repairs":         b.repairer.Run,
 		"log ends":        b.storeLogEnds,
 		"mirror fetcher":  b.fetcher.Run,
 		"share groups":    b.sharePartitions.Run,

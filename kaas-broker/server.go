@@ -10,6 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/listeners"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/streamsapps"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/throttle"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/commitguard"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/access"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/observe"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -21,6 +22,7 @@ func (b *Broker) openServer(context.Context) (err error) {
 		return err
 	}
 	b.openShares()
+	b.repairer = &commitguard.Repairer{Guard: b.commitGuard(), Logger: b.log}
 	b.streamsApps = streamsapps.New()
 	handlers := api.New(b.handlerDeps())
 	b.appender.handlers.Store(handlers)
@@ -131,7 +133,7 @@ func (b *Broker) operationDeps(handlers *api.Handlers) admin.Deps {
 	return admin.Deps{
 		Kafka:         handlers,
 		Brokers:       b.cluster,
-		Partitions:    b.partitions,
+		Partitions:    b.repairer,
 		Topics:        b.cluster.Topics(),
 		Snapshots:     b.cluster.Snapshots(),
 		Mirrors:       b.cluster.Mirrors(),

@@ -33,6 +33,9 @@ type TakeOptions struct {
 	// Plan is what PlanRepair has returned, or nil. It has the journal's copies of damaged batches.
 	// After a handover before the repair, the journal would no longer provide them.
 	Plan *Repair
+	// BeforeRepair is called with what a repair will really lose, which may be more than Plan had. Earlier
+	// leaders are fenced by then, and no file is replaced yet. An error fails the takeover. May be nil.
+	BeforeRepair func(context.Context, Repair) error
 	// Reached is the latest value that Durable has reported for this log, under any leader, or zero.
 	// A log that ends before it is damaged, and its repair skips the lost offsets. The new epoch is
 	// above that of Reached. It has no effect on a log that a later leader has taken over.
@@ -94,6 +97,11 @@ func (o *TakeOptions) recoveryOptions(journals *journalSet) recovery.Options {
 		Reached: o.Reached, ReachedIsExact: o.ReachedIsExact,
 		Repair: o.Repair, Plan: o.Plan.forRecovery(), Following: o.Following, Lazy: o.Lazy, DropsRemote: o.Config.Remote.dropsRecords(),
 		Config: recovery.SegmentConfig{SegmentAge: o.Config.SegmentAge, IndexInterval: o.Config.IndexInterval, Compact: o.Config.Compact},
+	}
+	if o.BeforeRepair != nil {
+		r.BeforeRepair = func(ctx context.Context, plan *recovery.Repair) error {
+			return o.BeforeRepair(ctx, *describeRepair(plan))
+		}
 	}
 	if journals != nil {
 		r.Journals = journals.foreign

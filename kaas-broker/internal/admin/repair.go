@@ -20,7 +20,7 @@ import (
 
 // Partitions repairs the partitions that are assigned to this broker.
 type Partitions interface {
-	// Repair is ownership.Manager.Repair.
+	// Repair is commitguard.Repairer.Repair.
 	Repair(ctx context.Context, k assignment.Key, dryRun bool) (adminapi.RepairReport, error)
 }
 

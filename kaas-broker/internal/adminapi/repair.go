@@ -36,6 +36,21 @@ type RepairReport struct {
 	Directory string `json:"directory"` // of the partition, as the broker sees it
 	// Unfinished are the transactions that coordinators have found affected.
 	Unfinished []UnfinishedTransaction `json:"unfinished,omitempty"`
+	// TransactionalIDs belong to the producer ids of Aborted and Committed, as far as coordinators have them.
+	TransactionalIDs map[int64]string `json:"transactionalIds,omitempty"`
+	// Hanging are the transactions that were aborted because a coordinator partition has lost them.
+	// SweepError says why there may be more. The slot's broker aborts those when it can.
+	Hanging    []HangingTransaction `json:"hanging,omitempty"`
+	SweepError string               `json:"sweepError,omitempty"`
+}
+
+// HangingTransaction was open in a partition, and no coordinator would have ended it.
+type HangingTransaction struct {
+	Topic       string `json:"topic"`
+	Partition   int32  `json:"partition"`
+	FirstOffset int64  `json:"firstOffset"`
+	ProducerID  int64  `json:"producerId"`
+	ID          string `json:"transactionalId,omitempty"` // empty if no coordinator has the producer id
 }
 
 // UnfinishedTransaction was ongoing or waited for its markers when a repair began.

@@ -72,14 +72,8 @@ func writeRepairs(p *page, all admin.Repairs) {
 		if i == 0 {
 			p.paragraph()
 		}
-		if t.Done {
-			p.linef("%s-%d: aborted the hanging transaction of %s", t.Topic, t.Partition, describeTransaction(t))
-			p.warnings = append(p.warnings, fmt.Sprintf("%s-%d loses the records of a hanging transaction", t.Topic, t.Partition))
-			continue
-		}
-		p.linef("%s-%d: no coordinator lists the open transaction of %s", t.Topic, t.Partition, describeTransaction(t))
-		p.failed("a transaction may block read_committed consumers", fmt.Sprintf("if kaas status shows no problem and you may describe "+
-			"all transactional ids, run kaas transactions abort --topic %s --partition %d --start-offset %d", t.Topic, t.Partition, t.FirstOffset))
+		p.linef("%s-%d: aborted the hanging transaction of %s", t.Topic, t.Partition, describeTransaction(t))
+		p.warnings = append(p.warnings, fmt.Sprintf("%s-%d loses the records of a hanging transaction", t.Topic, t.Partition))
 	}
 	p.failures = append(p.failures, all.Errors...)
 }
@@ -112,17 +106,13 @@ func writeRepair(p *page, name string, r admin.Repair) {
 	}
 	rows = append(rows, []any{"Next offset:", r.NextOffset})
 	for _, t := range r.Aborted {
-		label, text := "Aborted:", "transaction of "+describeTransaction(t)
-		if r.Done && !t.Done {
-			label = "Not aborted:"
-			text += "; if it is still open, run kaas transactions abort"
-		}
+		text := "transaction of " + describeTransaction(t)
 		if t.Fenced {
 			text += "; its producer is fenced, and needs a restart"
 		} else if t.ID == "" {
 			text += "; no coordinator lists the producer: restart it if it still runs"
 		}
-		rows = append(rows, []any{label, text})
+		rows = append(rows, []any{"Aborted:", text})
 	}
 	for _, t := range r.Committed {
 		rows = append(rows, []any{"Incomplete:", "a committed transaction of " + describeTransaction(t) + " may have lost records here"})
@@ -146,6 +136,9 @@ func warnOfRepair(p *page, name string, r admin.Repair) {
 	}
 	if len(r.Aborted) > 0 {
 		p.warnings = append(p.warnings, "the repair of "+name+" aborts "+counted(len(r.Aborted), "transaction"))
+	}
+	if r.SweepError != "" {
+		p.warnings = append(p.warnings, fmt.Sprintf("the broker continues its search for the hanging transactions of %s (%s), and logs those that it aborts", name, r.SweepError))
 	}
 }
 

@@ -10,13 +10,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
 
@@ -214,7 +218,7 @@ func TestRepairACoordinatorPartition(t *testing.T) {
 	s.expectCommitted(1, "committed-0.", "restarted-0.")
 }
 
-func TestRepairNamesATransactionThatNoCoordinatorKnows(t *testing.T) {
+func TestRepairAbortsATransactionThatNoCoordinatorKnows(t *testing.T) {
 	testtier.Change(t)
 	s := newSite(t, 1)
 	number := slot.Of("payments", slot.DefaultCount)
@@ -222,7 +226,28 @@ func TestRepairNamesATransactionThatNoCoordinatorKnows(t *testing.T) {
 	s.stop()
 	must.Succeed(s.t, os.Remove(s.files(fmt.Sprintf("__cluster/__coordinator/%d/*.log", number))[0]))
 	s.start()
-	s.Expect(fmt.Sprint("repair-partition __coordinator ", number), 1, "repaired", "kaas transactions abort --topic orders --partition 1 --start-offset 0")
+	s.Expect(fmt.Sprint("repair-partition __coordinator ", number), 0, "repaired", "orders-0: aborted the hanging", "orders-1: aborted the hanging")
+	s.expectCommitted(0)
+	s.expectCommitted(1)
+}
+
+func TestAbortAHangingTransaction(t *testing.T) {
+	testtier.Change(t)
+	s := newSite(t, 1, "transaction.partition.verification.enable=false")
+	builder := batch.NewBuilder()
+	builder.Transactional, builder.ProducerID, builder.ProducerEpoch, builder.BaseSequence = true, 0, 0, 0
+	builder.Add(time.Now().UnixMilli(), nil, []byte("open"))
+	records, err := builder.Build()
+	must.Succeed(t, err)
+	s.produce(s.producer, 0, "plain", 1, 0) // for the producer id 0
+	s.producer.Close()
+	s.producer = s.client()
+	request := &kmsg.ProduceRequest{TransactionID: new("payments"), Acks: -1, TimeoutMillis: 30_000, Topics: []kmsg.ProduceRequestTopic{
+		{Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: 1, Records: records}}},
+	}}
+	response, err := request.RequestWith(s.ctx, s.client(kgo.MaxVersions(kversion.V3_7_0())))
+	must.Succeed(t, err)
+	must.Succeed(t, kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode))
 	s.produce(s.producer, 1, "later", 1, 0)
 	const abort = "transactions abort --topic orders --partition 1 --start-offset "
 	s.Expect(abort+"1", 1, "no open transaction begins there")

@@ -116,7 +116,6 @@ func TestNoCommitIsDecidedWithKnownDamage(t *testing.T) {
 			if err := s.commit(id, epoch); !errors.Is(err, kerr.ConcurrentTransactions) {
 				t.Fatalf("before the repair, the commit gets %v", err)
 			}
-			// The bare request leaves the fencing to the broker, as an interrupted command does.
 			for _, broker := range s.producer.DiscoveredBrokers() {
 				request := adminapi.OpRepairPartition.Request(adminapi.RepairRequest{Topic: "orders", Partition: c.partition}, time.Minute)
 				_, err := request.RequestWith(s.ctx, broker)

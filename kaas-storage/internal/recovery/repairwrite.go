@@ -36,6 +36,11 @@ func (t *Takeover) repair(ctx context.Context, dir vfs.Dir, o Options) error {
 	if len(r.report.Findings) == 0 {
 		return nil
 	}
+	if o.BeforeRepair != nil {
+		if err := o.BeforeRepair(ctx, &r.report); err != nil {
+			return err
+		}
+	}
 	for _, part := range r.saved {
 		if _, err := part.save(dir, o.Volume); err != nil {
 			return err

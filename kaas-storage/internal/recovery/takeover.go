@@ -38,6 +38,9 @@ type Options struct {
 	// ReachedIsExact says that the leader of Reached has shown no later offset, except in intact batches.
 	ReachedIsExact bool
 
+	// BeforeRepair may refuse a repair that has findings, before it writes. It may be nil.
+	BeforeRepair func(context.Context, *Repair) error
+
 	Lazy        bool       // the manifest may be written later; see mayPostpone
 	Repair      bool       // damage is repaired instead of failing the takeover
 	Plan        *Repair    // the result of an earlier DryRun, or nil

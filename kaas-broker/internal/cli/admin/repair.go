@@ -17,7 +17,7 @@ import (
 // Repairs is the result of `kaas repair-partition`.
 type Repairs struct {
 	Partitions []Repair `json:"partitions"`
-	// Hanging are the transactions that a coordinator partition has lost.
+	// Hanging are the transactions that were aborted because a coordinator partition has lost them.
 	Hanging []RepairedTransaction `json:"hangingTransactions,omitempty"`
 	// Errors say what could not be checked.
 	Errors []string `json:"errors,omitempty"`
@@ -41,22 +41,12 @@ type Repair struct {
 	Error        string                `json:"error,omitempty"`
 	// Committed are the committed transactions that may have lost records in this partition.
 	Committed []RepairedTransaction `json:"incomplete,omitempty"`
-
-	// incomplete lists the producers whose open transactions may have lost records. Without
-	// incompleteKnown, that may be any producer.
-	incomplete      []int64
-	incompleteKnown bool
+	// SweepError says why a coordinator partition may have left more hanging transactions.
+	SweepError string `json:"sweepError,omitempty"`
 }
 
 // Loses reports whether the repair gives up offsets, or may have.
 func (r *Repair) Loses() bool { return r.EndUnknown || len(r.Lost) > 0 }
-
-// note adds err to Errors, unless it is nil.
-func (all *Repairs) note(what string, err error) {
-	if err != nil {
-		all.Errors = append(all.Errors, what+": "+err.Error())
-	}
-}
 
 // assignmentTimeout is how long a partition may be assigned to no broker that answers.
 const assignmentTimeout = 30 * time.Second
@@ -102,14 +92,8 @@ func (c *Client) RepairDamaged(ctx context.Context, dryRun bool) (Repairs, error
 }
 
 // repair repairs the partitions in turn, and continues after an error.
-//
-// A transaction that has lost records must not commit. So its producer is fenced right after the
-// partition's repair, and not at the end: it could commit during the next repair.
 func (c *Client) repair(ctx context.Context, requests []adminapi.RepairRequest) Repairs {
 	all := Repairs{Partitions: []Repair{}}
-	fencing := repairFencing{client: c, all: &all}
-	handled := 0 // how many of all.Partitions have been passed to fenceBroken
-	coordinatorRepaired := false
 	for _, request := range requests {
 		report, err := c.requestRepair(ctx, request)
 		r := newRepair(request, &report)
@@ -118,19 +102,11 @@ func (c *Client) repair(ctx context.Context, requests []adminapi.RepairRequest) 
 			r.Error = "stopped waiting for the broker. A repair that has begun continues: its report is in the broker's log"
 		}
 		all.Partitions = append(all.Partitions, r)
-		if err == nil && !request.DryRun && request.Topic == declare.CoordinatorTopic {
-			coordinatorRepaired = true
+		for _, t := range report.Hanging {
+			all.Hanging = append(all.Hanging, RepairedTransaction{
+				Topic: t.Topic, Partition: t.Partition, ProducerID: t.ProducerID, FirstOffset: t.FirstOffset, ID: t.ID, Done: true,
+			})
 		}
-		// Once the transactions could not be listed, the rest is left to the call after the loop.
-		// Otherwise each partition would wait for the same coordinator.
-		if r.Done && !fencing.listFailed {
-			fencing.fenceBroken(ctx, all.Partitions[handled:])
-			handled = len(all.Partitions)
-		}
-	}
-	fencing.fenceBroken(ctx, all.Partitions[handled:])
-	if coordinatorRepaired {
-		c.abortRetired(ctx, &all)
 	}
 	return all
 }
@@ -138,19 +114,18 @@ func (c *Client) repair(ctx context.Context, requests []adminapi.RepairRequest) 
 // newRepair converts the broker's report, which is empty if no broker has answered.
 func newRepair(request adminapi.RepairRequest, report *adminapi.RepairReport) Repair {
 	r := Repair{
-		Topic:           request.Topic,
-		Partition:       request.Partition,
-		Done:            report.Done,
-		Volume:          report.Volume,
-		Directory:       report.Directory,
-		Findings:        report.Findings,
-		Lost:            report.Lost,
-		EndUnknown:      report.EndUnknown,
-		NextOffset:      report.NextOffset,
-		Saved:           report.Saved,
-		MissingBytes:    report.MissingBytes,
-		incomplete:      report.Incomplete,
-		incompleteKnown: report.IncompleteKnown,
+		Topic:        request.Topic,
+		Partition:    request.Partition,
+		Done:         report.Done,
+		Volume:       report.Volume,
+		Directory:    report.Directory,
+		Findings:     report.Findings,
+		Lost:         report.Lost,
+		EndUnknown:   report.EndUnknown,
+		NextOffset:   report.NextOffset,
+		Saved:        report.Saved,
+		MissingBytes: report.MissingBytes,
+		SweepError:   report.SweepError,
 	}
 	r.addTransactions(report)
 	return r

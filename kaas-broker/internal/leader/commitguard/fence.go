@@ -31,52 +31,42 @@ type fenceQuery struct {
 	DryRun    bool           `json:"dryRun"`
 }
 
-type fenceResponse struct {
-	Found []adminapi.UnfinishedTransaction `json:"found"`
-	Error string                           `json:"error"`
-}
+type fenceResponse = partial[adminapi.UnfinishedTransaction]
 
 // Fence aborts the open transactions that a planned repair may break, and returns them with those
 // that are decided already. It fails if a coordinator cannot do that. A dry run only lists them.
 func (g Guard) Fence(ctx context.Context, k assignment.Key, plan storage.Repair, dryRun bool) (found []adminapi.UnfinishedTransaction, _ error) {
 	r := request[fenceQuery]{Query: fenceQuery{
 		Damaged: k, Slots: g.Slots, DryRun: dryRun,
-		All: (plan.EndUnknown || len(plan.Lost) > 0) && !plan.IncompleteKnown, Producers: slices.Clone(plan.Incomplete),
+		All: losesRecords(plan) && !plan.IncompleteKnown, Producers: slices.Clone(plan.Incomplete),
 	}}
 	for _, t := range plan.Aborted {
 		r.Query.Producers = append(r.Query.Producers, t.ProducerID)
 	}
 	if k.IsSlot() { // its batches name no producers
-		r.Query.All = (plan.EndUnknown || len(plan.Lost) > 0) && !slices.Contains(g.Local.Groups.ServedSlots(), int(k.Partition))
+		r.Query.All = losesRecords(plan) && !slices.Contains(g.Local.Groups.ServedSlots(), int(k.Partition))
 	}
 	if !r.Query.All && len(r.Query.Producers) == 0 {
 		return nil, nil
 	}
-	for number := range int32(g.Slots) {
-		if other := assignment.SlotKey(number); other != k {
-			r.Keys = append(r.Keys, other)
-		}
-	}
+	r.Keys = slices.DeleteFunc(g.slots(), func(other assignment.Key) bool { return other == k })
 	ctx, cancel := context.WithTimeout(ctx, fenceTimeout)
 	defer cancel()
 	for {
-		var failure string
-		for _, a := range ask(ctx, g, fenceMethod, r, answerFence) {
-			if a.Err != nil {
-				failure = "a broker " + a.Err.Error()
-			}
-			found, failure = append(found, a.Value.Found...), cmp.Or(failure, a.Value.Error)
-		}
-		if failure == "" || dryRun {
+		more, err := gather(ask(ctx, g, fenceMethod, r, answerFence))
+		found = append(found, more...)
+		if err == nil || dryRun {
 			// A retry finds a transaction again, and only the first entry says that it was fenced.
 			slices.SortStableFunc(found, func(a, b adminapi.UnfinishedTransaction) int { return cmp.Compare(a.ID, b.ID) })
 			return slices.CompactFunc(found, func(a, b adminapi.UnfinishedTransaction) bool { return a.ID == b.ID }), nil
 		}
 		if retry.Sleep(ctx, fenceBackoff) != nil {
-			return nil, fmt.Errorf("%w: the repair must first abort the transactions that lose records: %s", group.ErrNotAvailable, failure)
+			return nil, fmt.Errorf("%w: the repair must first abort the transactions that lose records: %s", group.ErrNotAvailable, err.Error())
 		}
 	}
 }
+
+func losesRecords(plan storage.Repair) bool { return plan.EndUnknown || len(plan.Lost) > 0 }
 
 // answerFence skips damaged slots, or two of them would prevent each other's repair.
 func answerFence(ctx context.Context, local *dataplane.Plane, r request[fenceQuery]) (response fenceResponse) {

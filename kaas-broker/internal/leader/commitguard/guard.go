@@ -1,6 +1,7 @@
 // Package commitguard keeps a transaction from committing without its damaged records. Before a
 // commit, the coordinator's broker asks the leaders of the partitions for known damage. Before a
 // repair, the partition's broker has all coordinators abort the transactions that may lose records.
+// After a coordinator partition's repair, its broker aborts the transactions that are left hanging.
 //
 // It stores nothing.
 package commitguard
@@ -8,6 +9,7 @@ package commitguard
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"sync"
@@ -27,6 +29,10 @@ import (
 const (
 	verdictMethod peercall.Method[request[int64], verdict]            = "/kaas.peer.v1/commit-guard/verdict"
 	fenceMethod   peercall.Method[request[fenceQuery], fenceResponse] = "/kaas.peer.v1/commit-guard/fence"
+
+	producersMethod peercall.Method[request[[]int64], partial[producersOfSlot]]  = "/kaas.peer.v1/commit-guard/producers"
+	openMethod      peercall.Method[request[struct{}], partial[openTransaction]] = "/kaas.peer.v1/commit-guard/open"
+	abortMethod     peercall.Method[request[[]int64], partial[openTransaction]]  = "/kaas.peer.v1/commit-guard/abort"
 )
 
 // Peers are the brokers of a cluster.
@@ -52,6 +58,9 @@ func Routes(local *dataplane.Ref) []peercall.Route {
 	return []peercall.Route{
 		serve(local, verdictMethod, answerVerdict),
 		serve(local, fenceMethod, answerFence),
+		serve(local, producersMethod, answerProducers),
+		serve(local, openMethod, answerOpen),
+		serve(local, abortMethod, answerAbort),
 		serve(local, lastrelease.Check, func(ctx context.Context, plane *dataplane.Plane, r lastrelease.CheckRequest) bool {
 			return answerVerdict(ctx, plane, request[int64]{r.Keys, r.ProducerID}) == damaged
 		}),
@@ -62,6 +71,25 @@ func Routes(local *dataplane.Ref) []peercall.Route {
 type request[Q any] struct {
 	Keys  []assignment.Key `json:"keys"`
 	Query Q                `json:"query"`
+}
+
+// partial is a response that is incomplete if it has an error.
+type partial[T any] struct {
+	Found []T    `json:"found"`
+	Error string `json:"error"`
+}
+
+// gather joins the responses of all brokers, and returns one of their errors.
+func gather[T any](replies []reply[partial[T]]) (found []T, err error) {
+	for _, r := range replies {
+		found = append(found, r.Value.Found...)
+		if r.Err != nil {
+			err = fmt.Errorf("a broker %w", r.Err)
+		} else if r.Value.Error != "" {
+			err = errors.New(r.Value.Error)
+		}
+	}
+	return found, err
 }
 
 type answerer[Q, R any] func(context.Context, *dataplane.Plane, Q) R
@@ -118,6 +146,13 @@ func (g Guard) peerOf(k assignment.Key) (address string) {
 		return b.Peer
 	}
 	return ""
+}
+
+func (g Guard) slots() (keys []assignment.Key) {
+	for number := range int32(g.Slots) {
+		keys = append(keys, assignment.SlotKey(number))
+	}
+	return keys
 }
 
 // participants are a transaction's partitions, and the slots with its groups' offsets.

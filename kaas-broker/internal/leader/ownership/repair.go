@@ -23,7 +23,7 @@ var ErrRepairing = errors.New("a repair of the partition is under way")
 
 // Repair reads the whole log of a partition that is assigned to this broker, while it is served. If
 // the log is damaged and this is no dry run, one takeover with storage.TakeOptions.Repair replaces
-// the leadership. The end of ctx stops the reading, but not that takeover.
+// the leadership. The end of ctx stops the reading, but nothing after it.
 //
 // These are the steps. A dry run ends after the second, in which it only lists the transactions.
 //
@@ -32,7 +32,8 @@ var ErrRepairing = errors.New("a repair of the partition is under way")
 //  2. Options.FenceTransactions aborts the open transactions that may lose records, so that none of
 //     them commits with a part missing.
 //  3. rewriteSlot has the coordinator append a slot's state, which it still has in memory.
-//  4. takeToRepair takes the partition over, and so replaces the damaged files.
+//  4. takeToRepair takes the partition over, and so replaces the damaged files. It repeats the
+//     second step before that, because the log may have lost more since the first.
 //
 // Errors: ErrElsewhere, ErrUnknownPartition for a slot that does not exist, ErrRepairing, and those
 // of storage.Engine.Take.
@@ -43,6 +44,8 @@ func (m *Manager) Repair(ctx context.Context, k assignment.Key, dryRun bool) (ad
 	}
 	defer m.endRepair(e)
 	report, err := m.planRepair(ctx, e, dryRun)
+	ctx, cancel := m.untilShutdown(context.WithoutCancel(ctx))
+	defer cancel()
 	m.storeFinding(ctx, e, report.Repair)
 	if fence := m.options.FenceTransactions; err == nil && fence != nil {
 		m.notePlannedLoss(e, report.Repair)
@@ -63,7 +66,7 @@ func (m *Manager) Repair(ctx context.Context, k assignment.Key, dryRun bool) (ad
 	if err := m.rewriteSlot(ctx, e); err != nil {
 		return adminapi.RepairReport{}, err
 	}
-	p, err := m.takeToRepair(ctx, e, new(report.Repair))
+	p, err := m.takeToRepair(ctx, e, &repairOrder{plan: new(report.Repair), before: m.fenceAgain(k, &report)})
 	if err != nil {
 		m.options.Logger.Error().Ctx(ctx).Err(err).Str("partition", e.label).Msg("partition could not be repaired")
 		return adminapi.RepairReport{}, err
@@ -82,6 +85,35 @@ func (m *Manager) Repair(ctx context.Context, k assignment.Key, dryRun bool) (ad
 		m.options.Logger.Warn().Ctx(ctx).Str("partition", e.label).Interface("repair", report).Msg("partition was repaired")
 	}
 	return report, nil
+}
+
+// untilShutdown returns a context that also ends with the manager.
+func (m *Manager) untilShutdown(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	stop := context.AfterFunc(m.ctx, cancel)
+	return ctx, func() {
+		stop()
+		cancel()
+	}
+}
+
+// fenceAgain returns storage.TakeOptions.BeforeRepair, which adds to the report's transactions. It
+// runs while the partition is offline and still damaged, so none of them can commit first, even if
+// this broker dies. A slot needs none: rewriteSlot has saved what it may lose since the plan.
+func (m *Manager) fenceAgain(k assignment.Key, report *adminapi.RepairReport) func(context.Context, storage.Repair) error {
+	if k.IsSlot() || m.options.FenceTransactions == nil {
+		return nil
+	}
+	return func(ctx context.Context, final storage.Repair) error {
+		found, err := m.options.FenceTransactions(ctx, k, final, false)
+		for _, t := range found {
+			isListed := func(listed adminapi.UnfinishedTransaction) bool { return listed.ProducerID == t.ProducerID }
+			if t.Fenced || !slices.ContainsFunc(report.Unfinished, isListed) {
+				report.Unfinished = append(report.Unfinished, t)
+			}
+		}
+		return err
+	}
 }
 
 // storeFinding stores the first finding of a repair plan that concerns lost records or a
@@ -160,9 +192,8 @@ func (m *Manager) reportsDamage(e *entry) bool {
 // planRepair reads the partition's files, and returns what a repair would do. Unless this is a dry
 // run, it also replaces a lost directory with an empty one.
 func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (adminapi.RepairReport, error) {
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, cancel := m.untilShutdown(ctx)
 	defer cancel()
-	defer context.AfterFunc(m.ctx, cancel)()
 	m.mu.Lock()
 	at, location := e.place, e.location
 	since := m.storedEndsSinceLocked(e)
@@ -188,6 +219,7 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (admina
 			return m.planLost(ctx, location, o)
 		default:
 			lost = true
+			ctx = m.ctx // the repair has begun
 			dir, err = m.replaceLost(ctx, e.key, at, location)
 		}
 	}
@@ -223,13 +255,14 @@ func setExactEnd(o *storage.TakeOptions, leader *storage.Partition) {
 // repairOrder makes a takeover a repair.
 type repairOrder struct {
 	plan   *storage.Repair
+	before func(context.Context, storage.Repair) error
 	leader *storage.Partition // which is closed before the takeover; nil if the partition is offline
 }
 
 // takeToRepair runs the takeover of a repair. That is recorded as the entry's running takeover, so
 // that no retry or move fences it. It bypasses the queue, and has no timeout, because it reads the
 // whole log.
-func (m *Manager) takeToRepair(ctx context.Context, e *entry, plan *storage.Repair) (*storage.Partition, error) {
+func (m *Manager) takeToRepair(ctx context.Context, e *entry, order *repairOrder) (*storage.Partition, error) {
 	if err := m.lockWhenIdle(ctx, e); err != nil {
 		return nil, err
 	}
@@ -241,7 +274,8 @@ func (m *Manager) takeToRepair(ctx context.Context, e *entry, plan *storage.Repa
 	}
 	e.state = queuedNowhere
 	taking, cancel := context.WithCancel(m.ctx)
-	take := m.beginTakeoverLocked(e, cancel, &repairOrder{plan: plan, leader: serving})
+	order.leader = serving
+	take := m.beginTakeoverLocked(e, cancel, order)
 	m.mu.Unlock()
 	m.tell()
 	m.options.Logger.Info().Ctx(ctx).Str("partition", e.label).Msg("partition is offline for a repair")

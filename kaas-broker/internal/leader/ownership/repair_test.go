@@ -250,3 +250,31 @@ func TestDryRunPredictsTheRepairOfALostManifest(t *testing.T) {
 		})
 	}
 }
+
+func TestRepairFencesForALossAfterItsPlan(t *testing.T) {
+	var onFence func(storage.Repair) error
+	fence := func(_ context.Context, _ assignment.Key, plan storage.Repair, _ bool) ([]adminapi.UnfinishedTransaction, error) {
+		return []adminapi.UnfinishedTransaction{{ProducerID: int64(len(plan.Lost)), Fenced: true}}, onFence(plan)
+	}
+	bubble(t, ownership.Options{FenceTransactions: fence}, func(b *bench) {
+		topic, key := b.damaged()
+		ctx, disconnect := context.WithCancel(b.t.Context())
+		onFence = func(plan storage.Repair) error {
+			if len(plan.Lost) == 2 {
+				return errDisk
+			}
+			disconnect()
+			b.writeAndLose(topic, overwrite(bytes.Repeat([]byte("!"), 40)))
+			return nil
+		}
+		if _, err := b.Repair(ctx, key, false); !errors.Is(err, errDisk) {
+			b.t.Fatalf("the repair does not wait for the second fence: %v", err)
+		}
+		time.Sleep(time.Minute)
+		onFence = func(storage.Repair) error { return nil }
+		report, err := b.Repair(b.t.Context(), key, false)
+		if err != nil || !report.Done || len(report.Lost) == 0 || report.Lost[0].First != 0 {
+			b.t.Errorf("the refused repair has hidden the damage: %+v, %v", report, err)
+		}
+	})
+}

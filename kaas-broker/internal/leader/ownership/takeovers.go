@@ -203,6 +203,7 @@ func (m *Manager) take(ctx context.Context, e *entry, t *leadership, order takeO
 	if order.repair != nil {
 		o.Repair = true
 		o.Plan = order.repair.plan
+		o.BeforeRepair = order.repair.before
 		setExactEnd(&o, order.repair.leader)
 	}
 	if o.Repair && m.options.Plan != nil {
