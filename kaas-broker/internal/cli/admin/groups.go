@@ -118,11 +118,15 @@ func (c *Client) ListGroups(ctx context.Context) ([]GroupSummary, error) {
 // GroupNames lists the groups of the brokers that answer, in order.
 func (c *Client) GroupNames(ctx context.Context) ([]string, error) {
 	groups, err := c.servedGroups(ctx)
+	return namesOfGroups(groups), err
+}
+
+func namesOfGroups(groups []kmsg.ListGroupsResponseGroup) []string {
 	names := make([]string, len(groups))
 	for i := range groups {
 		names[i] = groups[i].Group
 	}
-	return unique(names), err
+	return unique(names)
 }
 
 // servedGroups lists the groups that are served now. It asks for the coverage, because franz-go
@@ -161,89 +165,23 @@ type description struct {
 	streams  *streamsGroup                // likewise
 }
 
-func (d *description) setConsumer(g *kadm.DescribedConsumerGroup) {
-	d.consumer, d.Err = g, nil
-	d.State, d.ProtocolType, d.Protocol = g.State, "consumer", g.AssignorName
-}
-
-// group returns a group and its committed offsets. An unknown group has the state Dead.
-func (c *Client) group(ctx context.Context, name string) (described description, committed kadm.OffsetResponses, err error) {
-	err = retry(ctx, func() error {
-		groups, err := c.adm.DescribeGroups(ctx, name)
-		if err != nil {
-			return shardError(err)
-		}
-		described = description{DescribedGroup: groups[name]}
-		if errors.Is(described.Err, kerr.GroupIDNotFound) { // Kafka 4
-			described.State, described.Err = stateDead, nil
-		}
-		if described.Err != nil {
-			return WithMessage(described.Err, described.ErrMessage)
-		}
-		if described.State == stateDead { // DescribeGroups knows only classic groups
-			if described.consumer, err = c.consumerGroup(ctx, name); err != nil {
-				return err
-			}
-		}
-		if g := described.consumer; g != nil {
-			described.setConsumer(g)
-		}
-		if described.State == stateDead {
-			if described.share, err = c.shareGroup(ctx, name); err != nil {
-				return err
-			}
-		}
-		if g := described.share; g != nil {
-			described.State, described.ProtocolType, described.Protocol = g.GroupState, typeShare, g.Assignor
-			committed = g.starts()
-			return nil
-		}
-		if described.State == stateDead {
-			if described.streams, err = c.streamsGroup(ctx, name, described.Coordinator.NodeID); err != nil {
-				return err
-			}
-		}
-		if g := described.streams; g != nil {
-			described.State, described.ProtocolType, described.Protocol = g.State, typeStreams, *cmp.Or(g.AssignorName, new(""))
-		}
-		committed, err = c.adm.FetchOffsets(ctx, name)
-		return err
-	})
-	if err == nil && described.State == stateDead {
-		err = c.checkKnownType(ctx, name)
-	}
-	return described, committed, err
-}
-
 // offers reports whether the cluster advertises an API.
 func (c *Client) offers(ctx context.Context, key kmsg.Key) (bool, error) {
-	versions, err := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, c.raw)
-	return err == nil && kversion.FromApiVersionsResponse(versions).HasKey(key.Int16()), err
+	versions, err := c.versions(ctx)
+	return err == nil && versions.HasKey(key.Int16()), err
 }
 
-// consumerGroup returns nil if there is no such consumer group, or the cluster cannot have any.
-func (c *Client) consumerGroup(ctx context.Context, name string) (*kadm.DescribedConsumerGroup, error) {
-	if offered, err := c.offers(ctx, kmsg.ConsumerGroupDescribe); !offered {
+func (c *Client) versions(ctx context.Context) (*kversion.Versions, error) {
+	response, err := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, c.raw)
+	if err != nil {
 		return nil, err
 	}
-	groups, err := c.adm.DescribeConsumerGroups(ctx, name)
-	if err != nil {
-		return nil, shardError(err)
-	}
-	switch g, found := groups[name]; {
-	case !found:
-		return nil, ErrNoAnswer
-	case errors.Is(g.Err, kerr.GroupIDNotFound), errors.Is(g.Err, kerr.UnsupportedVersion):
-		return nil, nil
-	default:
-		return &g, g.Err
-	}
+	return kversion.FromApiVersionsResponse(response), nil
 }
 
 // checkKnownType refuses an active group of a later or disabled type, which the other requests
 // call unknown.
-func (c *Client) checkKnownType(ctx context.Context, name string) error {
-	listed, _ := c.servedGroups(ctx) // a group that is not listed is unknown
+func checkKnownType(name string, listed []kmsg.ListGroupsResponseGroup) error {
 	for _, g := range listed {
 		if g.Group == name && g.GroupState != stateDead && g.GroupState != stateEmpty {
 			return fmt.Errorf("the group is %s, but this command cannot describe it (type: %s)", g.GroupState, cmp.Or(g.GroupType, "unknown"))
@@ -253,8 +191,12 @@ func (c *Client) checkKnownType(ctx context.Context, name string) error {
 }
 
 func (c *Client) noSuchGroup(ctx context.Context, name string) error {
-	existing, _ := c.GroupNames(ctx) // the error is complete without a suggestion
-	existing = slices.DeleteFunc(existing, func(other string) bool { return other == name })
+	listed, _ := c.servedGroups(ctx) // the error is complete without a suggestion
+	return noSuchGroupAmong(name, listed)
+}
+
+func noSuchGroupAmong(name string, listed []kmsg.ListGroupsResponseGroup) error {
+	existing := slices.DeleteFunc(namesOfGroups(listed), func(other string) bool { return other == name })
 	return WithMessage(kerr.GroupIDNotFound, "no such group"+didYouMean(name, existing))
 }
 

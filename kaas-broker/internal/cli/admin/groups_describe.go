@@ -3,6 +3,8 @@ package admin
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 )
@@ -15,6 +17,7 @@ func (c *Client) DescribeGroups(ctx context.Context, names []string, topic strin
 	found, noTopic := c.findGroups(ctx, names), c.checkTopic(ctx, topic)
 	groups := make([]Group, len(names))
 	var consuming []*Group
+	sharing := map[string]*Group{}
 	var read []string
 	for i, name := range names {
 		g, f := &groups[i], found[name]
@@ -25,9 +28,8 @@ func (c *Client) DescribeGroups(ctx context.Context, names []string, topic strin
 		}
 		g.fillIn(&f.description, topic)
 		if f.share != nil {
-			c.addShareLag(ctx, g, f.share, topic)
-			letters, err := c.deadLetters(ctx, name)
-			g.DeadLetters, g.Error = letters, errorText(err)
+			sharing[name] = g
+			read = slices.AppendSeq(read, maps.Keys(f.share.partitions(topic)))
 			continue
 		}
 		consuming = append(consuming, g)
@@ -35,9 +37,12 @@ func (c *Client) DescribeGroups(ctx context.Context, names []string, topic strin
 	}
 	starts, ends := c.boundsOf(ctx, unique(read))
 	for _, g := range consuming {
-		f := found[g.Name]
-		g.addLag(&f, topic, starts, ends)
+		g.addLag(found[g.Name], topic, starts, ends)
 	}
+	for name, g := range sharing {
+		g.addShareLag(found[name].share, topic, starts, ends)
+	}
+	c.addDeadLetters(ctx, sharing)
 	return groups
 }
 

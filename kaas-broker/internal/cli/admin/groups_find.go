@@ -1,14 +1,16 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 )
 
 // foundGroup is a group with its committed offsets, or why it cannot be described.
@@ -19,63 +21,135 @@ type foundGroup struct {
 	err       error
 }
 
-// findGroups returns an entry for each name. It asks for all classic and consumer groups at once. Only a
-// group of another type, or one with an error, gets requests of its own.
-func (c *Client) findGroups(ctx context.Context, names []string) map[string]foundGroup {
-	found := map[string]foundGroup{}
+// foundGroups has an entry for each name that was asked for.
+type foundGroups map[string]*foundGroup
+
+// findGroups asks for all groups at once. Only one with an error gets requests of its own, because kadm
+// drops the rest of a response after a group that the ACLs deny. An unknown group is an error.
+func (c *Client) findGroups(ctx context.Context, names []string) foundGroups {
+	found := foundGroups{}
 	if len(names) > 1 {
-		found = c.findTogether(ctx, names)
+		together, cancel := withPartOf(ctx, checkTimeout)
+		defer cancel()
+		found = c.describeTogether(together, names)
 	}
+	served := sync.OnceValue(func() []kmsg.ListGroupsResponseGroup {
+		listed, _ := c.servedGroups(ctx) // a group that is not listed is unknown
+		return listed
+	})
 	for _, name := range names {
-		if _, done := found[name]; done {
+		g := found[name]
+		if g == nil || g.err != nil || !g.committed.Ok() {
+			g = c.describeAlone(ctx, name)
+		}
+		if g.isUnknown() {
+			g.err = cmp.Or(checkKnownType(name, served()), noSuchGroupAmong(name, served()))
+		}
+		found[name] = g
+	}
+	return found
+}
+
+// group returns a group and its committed offsets. An unknown group has the state Dead.
+func (c *Client) group(ctx context.Context, name string) (description, kadm.OffsetResponses, error) {
+	g := c.describeAlone(ctx, name)
+	if g.isUnknown() {
+		listed, _ := c.servedGroups(ctx) // a group that is not listed is unknown
+		g.err = checkKnownType(name, listed)
+	}
+	return g.description, g.committed, g.err
+}
+
+func (g *foundGroup) isUnknown() bool { return g.err == nil && g.State == stateDead }
+
+func (c *Client) describeAlone(ctx context.Context, name string) (g *foundGroup) {
+	err := retry(ctx, func() error {
+		g = c.describeTogether(ctx, []string{name})[name]
+		return g.err
+	})
+	g.err = err
+	return g
+}
+
+// describeTogether sends each kind of request once. Each protocol has an API of its own, and calls the
+// groups of the others unknown.
+func (c *Client) describeTogether(ctx context.Context, names []string) foundGroups {
+	found := c.classicGroups(ctx, names)
+	versions := sync.OnceValues(func() (*kversion.Versions, error) { return c.versions(ctx) })
+	for _, protocol := range []struct {
+		api kmsg.Key
+		add func(context.Context, []string, foundGroups)
+	}{
+		{kmsg.ConsumerGroupDescribe, c.addConsumerGroups},
+		{kmsg.DescribeShareGroupOffsets, c.addShareGroups},
+		{kmsg.StreamsGroupDescribe, c.addStreamsGroups},
+	} {
+		unknown := found.names((*foundGroup).isUnknown)
+		if len(unknown) == 0 {
+			break
+		}
+		if offered, err := versions(); err != nil {
+			for _, name := range unknown {
+				found[name].err = err
+			}
+		} else if offered.HasKey(protocol.api.Int16()) {
+			protocol.add(ctx, unknown, found)
+		}
+	}
+	committing := found.names(func(g *foundGroup) bool { return g.err == nil && g.share == nil })
+	fetched := c.adm.FetchManyOffsets(ctx, committing...)
+	for _, name := range committing {
+		offsets, answered := fetched[name]
+		found[name].committed, found[name].err = offsets.Fetched, answerOf(answered, offsets.Err, nil)
+	}
+	return found
+}
+
+func (found foundGroups) names(wanted func(*foundGroup) bool) (names []string) {
+	for name, g := range found {
+		if wanted(g) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// answerOf returns an item's own error, or else why the response to its request lacks it.
+func answerOf(answered bool, own, request error) error {
+	if answered {
+		return own
+	}
+	return cmp.Or(shardError(request), ErrNoAnswer)
+}
+
+// isOtherProtocol reports whether an API has no such group, or the cluster cannot have any.
+func isOtherProtocol(err error) bool {
+	return errors.Is(err, kerr.GroupIDNotFound) || errors.Is(err, kerr.UnsupportedVersion)
+}
+
+func (c *Client) classicGroups(ctx context.Context, names []string) foundGroups {
+	found := make(foundGroups, len(names))
+	groups, err := c.adm.DescribeGroups(ctx, names...)
+	for _, name := range names {
+		g, answered := groups[name]
+		if errors.Is(g.Err, kerr.GroupIDNotFound) { // Kafka 4
+			g.State, g.Err = stateDead, nil
+		}
+		found[name] = &foundGroup{description: description{DescribedGroup: g}, err: answerOf(answered, WithMessage(g.Err, g.ErrMessage), err)}
+	}
+	return found
+}
+
+func (c *Client) addConsumerGroups(ctx context.Context, names []string, found foundGroups) {
+	groups, err := c.adm.DescribeConsumerGroups(ctx, names...)
+	for _, name := range names {
+		g, answered := groups[name]
+		if isOtherProtocol(g.Err) {
 			continue
 		}
-		described, committed, err := c.group(ctx, name)
-		if err == nil && described.State == stateDead {
-			err = c.noSuchGroup(ctx, name)
-		}
-		found[name] = foundGroup{described, committed, err}
+		f := found[name]
+		f.consumer, f.err = &g, answerOf(answered, g.Err, err)
+		f.State, f.ProtocolType, f.Protocol = g.State, "consumer", g.AssignorName
 	}
-	return found
-}
-
-// findTogether leaves out each group for which anything fails.
-func (c *Client) findTogether(ctx context.Context, names []string) map[string]foundGroup {
-	ctx, cancel := withPartOf(ctx, checkTimeout)
-	defer cancel()
-	classic, _ := c.adm.DescribeGroups(ctx, names...)
-	described := map[string]description{}
-	var others []string
-	for name, g := range classic {
-		if g.Err == nil && g.State != stateDead {
-			described[name] = description{DescribedGroup: g}
-		} else if g.Err == nil || errors.Is(g.Err, kerr.GroupIDNotFound) {
-			others = append(others, name)
-		}
-	}
-	for name, g := range c.consumerGroups(ctx, others) {
-		if g.Err == nil {
-			d := description{DescribedGroup: classic[name]}
-			d.setConsumer(&g)
-			described[name] = d
-		}
-	}
-	found := make(map[string]foundGroup, len(names))
-	for name, g := range c.adm.FetchManyOffsets(ctx, slices.Collect(maps.Keys(described))...) {
-		if g.Err == nil && g.Fetched.Ok() {
-			found[name] = foundGroup{description: described[name], committed: g.Fetched}
-		}
-	}
-	return found
-}
-
-func (c *Client) consumerGroups(ctx context.Context, names []string) kadm.DescribedConsumerGroups {
-	if len(names) == 0 { // kadm would describe all
-		return nil
-	}
-	if offered, _ := c.offers(ctx, kmsg.ConsumerGroupDescribe); !offered {
-		return nil
-	}
-	groups, _ := c.adm.DescribeConsumerGroups(ctx, names...)
-	return groups
 }

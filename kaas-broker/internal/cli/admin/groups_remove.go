@@ -33,14 +33,14 @@ func (c *Client) RemoveMembers(ctx context.Context, group string, names []string
 	if len(members) == 0 {
 		return []Outcome{{Name: group, Action: Unchanged}}, nil
 	}
+	errs := make([]error, len(members))
+	if !dryRun {
+		errs = c.leave(ctx, &described, group, members)
+	}
 	outcomes := make([]Outcome, len(members))
 	for i, m := range members {
-		var err error
-		if !dryRun {
-			err = retry(ctx, func() error { return c.leave(ctx, &described, group, m.Member) })
-		}
 		outcomes[i] = Outcome{Name: "member " + m.name() + " of " + group, Action: Removed}
-		outcomes[i].finish(dryRun, err)
+		outcomes[i].finish(dryRun, errs[i])
 	}
 	return outcomes, nil
 }
@@ -66,11 +66,43 @@ func namedMembers(members []GroupMember, names []string) ([]GroupMember, error) 
 	}), nil
 }
 
-// leave sends the request with which the member itself would leave. LeaveGroup serves only the
-// classic and the consumer protocol.
-func (c *Client) leave(ctx context.Context, g *description, group string, m Member) error {
-	switch {
-	case g.share != nil:
+// leave sends the requests with which the members themselves would leave, and returns an error for each.
+// LeaveGroup takes them all, but serves only the classic and the consumer protocol.
+func (c *Client) leave(ctx context.Context, g *description, group string, members []GroupMember) []error {
+	if g.share != nil || g.streams != nil {
+		return inParallel(members, func(m GroupMember) error {
+			return retry(ctx, func() error { return c.sendLastHeartbeat(ctx, g, group, m.Member) })
+		})
+	}
+	request := kmsg.NewPtrLeaveGroupRequest()
+	request.Group = group
+	for _, m := range members {
+		leaving := kmsg.LeaveGroupRequestMember{InstanceID: m.InstanceID, Reason: new("removed by kaas groups remove-member")}
+		if m.InstanceID == nil {
+			leaving.MemberID = m.ID
+		}
+		request.Members = append(request.Members, leaving)
+	}
+	var response *kmsg.LeaveGroupResponse
+	err := retry(ctx, func() (err error) {
+		response, err = request.RequestWith(ctx, c.raw)
+		if err != nil {
+			return err
+		}
+		return kerr.ErrorForCode(response.ErrorCode)
+	})
+	if err != nil || len(response.Members) != len(members) {
+		return slices.Repeat([]error{cmp.Or(err, ErrNoAnswer)}, len(members))
+	}
+	errs := make([]error, len(members))
+	for i, m := range response.Members {
+		errs[i] = kerr.ErrorForCode(m.ErrorCode)
+	}
+	return errs
+}
+
+func (c *Client) sendLastHeartbeat(ctx context.Context, g *description, group string, m Member) error {
+	if g.share != nil {
 		request := kmsg.NewPtrShareGroupHeartbeatRequest()
 		request.GroupID, request.MemberID, request.MemberEpoch = group, m.ID, leaveEpoch
 		response, err := request.RequestWith(ctx, c.raw)
@@ -78,28 +110,12 @@ func (c *Client) leave(ctx context.Context, g *description, group string, m Memb
 			return err
 		}
 		return errorOf(response.ErrorCode, response.ErrorMessage)
-	case g.streams != nil:
-		request := kmsg.NewPtrStreamsGroupHeartbeatRequest()
-		request.Group, request.MemberID, request.InstanceID, request.MemberEpoch = group, m.ID, m.InstanceID, leaveEpoch
-		response, err := request.RequestWith(ctx, c.raw.Broker(int(g.Coordinator.NodeID)))
-		if err != nil {
-			return err
-		}
-		return errorOf(response.ErrorCode, response.ErrorMessage)
 	}
-	leaving := kmsg.LeaveGroupRequestMember{InstanceID: m.InstanceID, Reason: new("removed by kaas groups remove-member")}
-	if m.InstanceID == nil {
-		leaving.MemberID = m.ID
-	}
-	request := kmsg.NewPtrLeaveGroupRequest()
-	request.Group, request.Members = group, []kmsg.LeaveGroupRequestMember{leaving}
-	response, err := request.RequestWith(ctx, c.raw)
-	switch {
-	case err != nil:
+	request := kmsg.NewPtrStreamsGroupHeartbeatRequest()
+	request.Group, request.MemberID, request.InstanceID, request.MemberEpoch = group, m.ID, m.InstanceID, leaveEpoch
+	response, err := request.RequestWith(ctx, c.raw.Broker(int(g.Coordinator.NodeID)))
+	if err != nil {
 		return err
-	case response.ErrorCode != 0 || len(response.Members) != 1:
-		return cmp.Or(kerr.ErrorForCode(response.ErrorCode), ErrNoAnswer)
-	default:
-		return kerr.ErrorForCode(response.Members[0].ErrorCode)
 	}
+	return errorOf(response.ErrorCode, response.ErrorMessage)
 }

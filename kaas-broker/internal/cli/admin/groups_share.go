@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
 )
 
 // shareGroup is a share group (KIP-932) with the start offset and lag of its partitions.
@@ -25,39 +26,59 @@ type shareGroup struct {
 // of a committed one, and may have several members.
 func (g *GroupSummary) IsShare() bool { return g.Type == typeShare }
 
-// shareGroup returns nil if there is no such share group, or the cluster cannot have any.
-func (c *Client) shareGroup(ctx context.Context, name string) (*shareGroup, error) {
-	if offered, err := c.offers(ctx, kmsg.DescribeShareGroupOffsets); !offered {
-		return nil, err
+func (c *Client) addShareGroups(ctx context.Context, names []string, found foundGroups) {
+	groups, err := c.adm.DescribeShareGroups(ctx, names...)
+	for _, name := range names {
+		g, answered := groups[name]
+		if isOtherProtocol(g.Err) {
+			continue
+		}
+		f := found[name]
+		f.share, f.err = &shareGroup{DescribedShareGroup: g}, answerOf(answered, g.Err, err)
+		f.State, f.ProtocolType, f.Protocol = g.GroupState, typeShare, g.Assignor
 	}
-	groups, err := c.adm.DescribeShareGroups(ctx, name)
-	g, found := groups[name]
-	switch {
-	case err != nil || !found:
-		return nil, cmp.Or(shardError(err), ErrNoAnswer)
-	case errors.Is(g.Err, kerr.GroupIDNotFound), errors.Is(g.Err, kerr.UnsupportedVersion):
-		return nil, nil
-	case g.Err != nil:
-		return nil, g.Err
+	names = found.names(func(g *foundGroup) bool { return g.err == nil && g.share != nil })
+	if len(names) == 0 { // kadm would describe all
+		return
 	}
-	offsets, err := c.adm.DescribeShareGroupOffsets(ctx, name)
-	return &shareGroup{g, offsets[name].Offsets}, cmp.Or(shardError(err), offsets[name].Err)
+	offsets, err := c.adm.DescribeShareGroupOffsets(ctx, names...)
+	for _, name := range names {
+		g, answered := offsets[name]
+		f := found[name]
+		f.share.offsets, f.err = g.Offsets, answerOf(answered, g.Err, err)
+		f.committed = f.share.starts()
+	}
 }
 
-// deadLetters returns nil if the coordinator reports none, as Apache Kafka and older releases do.
-func (c *Client) deadLetters(ctx context.Context, name string) (letters *adminapi.DeadLetters, _ error) {
+// addDeadLetters adds none if the coordinator reports none, as Apache Kafka does.
+func (c *Client) addDeadLetters(ctx context.Context, groups map[string]*Group) {
+	if len(groups) == 0 {
+		return
+	}
 	request := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
-	request.Groups = []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: name, Topics: []kmsg.DescribeShareGroupOffsetsRequestGroupTopic{}}}
-	adminapi.Put(&request.Groups[0].UnknownTags, adminapi.DeadLetters{})
+	for name := range groups {
+		asked := kmsg.DescribeShareGroupOffsetsRequestGroup{GroupID: name, Topics: []kmsg.DescribeShareGroupOffsetsRequestGroupTopic{}}
+		adminapi.Put(&asked.UnknownTags, adminapi.DeadLetters{})
+		request.Groups = append(request.Groups, asked)
+	}
 	response, err := request.RequestWith(ctx, c.raw)
-	if err != nil || len(response.Groups) == 0 {
-		return nil, cmp.Or(err, ErrNoAnswer)
+	for _, g := range groups {
+		g.Error = errorText(cmp.Or(err, ErrNoAnswer))
 	}
-	described, found, err := adminapi.Get[adminapi.DeadLetters](&response.Groups[0].UnknownTags)
-	if found {
-		letters = &described
+	if response == nil {
+		return
 	}
-	return letters, cmp.Or(kerr.ErrorForCode(response.Groups[0].ErrorCode), err)
+	for _, row := range response.Groups {
+		g := groups[row.GroupID]
+		if g == nil {
+			continue
+		}
+		letters, found, err := adminapi.Get[adminapi.DeadLetters](&row.UnknownTags)
+		if found {
+			g.DeadLetters = &letters
+		}
+		g.Error = errorText(cmp.Or(kerr.ErrorForCode(row.ErrorCode), err))
+	}
 }
 
 // IsShareGroup reports whether a group is a share group, and whether it exists at all.
@@ -86,29 +107,29 @@ func (g *shareGroup) members(topic string) []GroupMember {
 	return members
 }
 
-// addShareLag lists the partitions that are assigned or have a start offset. Only the broker knows
-// their lag, because records after the start offset may be finished.
-func (c *Client) addShareLag(ctx context.Context, g *Group, share *shareGroup, topic string) {
-	all := share.AssignedPartitions()
-	share.offsets.Each(func(o kadm.ShareOffset) { all.Add(o.Topic, o.Partition) })
-	partitions := partitionSet(all, topic)
+// partitions are those that are assigned or have a start offset. With a topic, only its own count.
+func (g *shareGroup) partitions(topic string) display.PartitionSet {
+	all := g.AssignedPartitions()
+	g.offsets.Each(func(o kadm.ShareOffset) { all.Add(o.Topic, o.Partition) })
+	return partitionSet(all, topic)
+}
+
+// addShareLag lists the partitions. Only the broker knows their lag, because records after the start
+// offset may be finished.
+func (g *Group) addShareLag(share *shareGroup, topic string, starts, ends listedOffsets) {
+	partitions := share.partitions(topic)
 	for _, name := range slices.Sorted(maps.Keys(partitions)) {
-		ends, unknown := c.listOffsets(ctx, name, c.adm.ListEndOffsets)
-		var starts kadm.ListedOffsets
-		if unknown == nil { // or else it would wait for a leader again
-			starts, _ = c.listOffsets(ctx, name, c.adm.ListStartOffsets)
-		}
 		for _, index := range partitions[name] {
 			o, found := share.offsets.Lookup(name, index)
 			if !found {
 				o.StartOffset, o.Lag = -1, -1
 			}
-			end, err := offsetOf(ends, unknown, name, index)
+			end, err := ends.of(name, index)
 			if isDeleted(err) {
 				continue
 			}
 			one := PartitionLag{Topic: name, Partition: index, Committed: o.StartOffset, EndOffset: end, Lag: o.Lag, Error: errorText(cmp.Or(o.Err, err))}
-			one.compareWithStart(starts)
+			one.compareWithStart(starts.offsets)
 			g.Partitions = append(g.Partitions, one)
 			g.Lag += max(o.Lag, 0)
 		}

@@ -57,23 +57,36 @@ type streamsGroup struct {
 	partitions    map[string]int // of each topic that exists
 }
 
-// streamsGroup returns nil if there is no such streams group, or the cluster cannot have any.
-func (c *Client) streamsGroup(ctx context.Context, name string, coordinator int32) (*streamsGroup, error) {
-	if offered, err := c.offers(ctx, kmsg.StreamsGroupDescribe); !offered {
-		return nil, err
+func (c *Client) addStreamsGroups(ctx context.Context, names []string, found foundGroups) {
+	byCoordinator := map[int32][]string{}
+	for _, name := range names {
+		coordinator := found[name].Coordinator.NodeID
+		byCoordinator[coordinator] = append(byCoordinator[coordinator], name)
 	}
-	groups, err := c.describeStreams(ctx, coordinator, []string{name})
-	if err != nil || len(groups) != 1 {
-		return nil, cmp.Or(err, ErrNoAnswer)
+	for coordinator, names := range byCoordinator {
+		groups, err := c.describeStreams(ctx, coordinator, names)
+		for _, name := range names {
+			found[name].err = cmp.Or(err, ErrNoAnswer)
+		}
+		for _, g := range groups {
+			if f := found[g.Group]; f != nil && err == nil {
+				f.setStreams(g)
+			}
+		}
 	}
-	err = kerr.ErrorForCode(groups[0].ErrorCode)
-	if errors.Is(err, kerr.GroupIDNotFound) || errors.Is(err, kerr.UnsupportedVersion) {
-		return nil, nil
+}
+
+func (f *foundGroup) setStreams(g *streamsGroup) {
+	f.err = kerr.ErrorForCode(g.ErrorCode)
+	switch {
+	case isOtherProtocol(f.err):
+		f.err = nil
+	case errors.Is(f.err, kerr.TopicAuthorizationFailed):
+		f.err = WithMessage(f.err, "describing a streams group needs Describe on its source and internal topics")
+	default:
+		f.streams = g
+		f.State, f.ProtocolType, f.Protocol = g.State, typeStreams, *cmp.Or(g.AssignorName, new(""))
 	}
-	if errors.Is(err, kerr.TopicAuthorizationFailed) {
-		err = WithMessage(err, "describing a streams group needs Describe on its source and internal topics")
-	}
-	return groups[0], err
 }
 
 // streamsAssignments returns the input partitions of active tasks. It omits the groups that cannot

@@ -75,27 +75,34 @@ func (c *Client) TransactionalIDs(ctx context.Context) ([]string, error) {
 	return unique(ids), cmp.Or(err, kerr.ErrorForCode(response.ErrorCode))
 }
 
-// DescribeTransactions describes transactional ids.
+// DescribeTransactions asks for all ids at once. Only one with an error that may pass, or without an
+// answer, gets requests of its own: kadm drops the rest of a response after an id that the ACLs deny.
 func (c *Client) DescribeTransactions(ctx context.Context, ids []string) []Transaction {
-	var all []Transaction
-	for _, id := range unique(ids) {
-		t, err := c.transaction(ctx, id)
-		t.ID, t.Error = id, errorText(err)
-		all = append(all, t)
+	ids = unique(ids)
+	var together kadm.DescribedTransactions
+	if len(ids) > 1 {
+		ctx, cancel := withPartOf(ctx, checkTimeout)
+		defer cancel()
+		together, _ = c.adm.DescribeTransactions(ctx, ids...)
+	}
+	all := make([]Transaction, len(ids))
+	for i, id := range ids {
+		described, answered := together[id]
+		err := described.Err
+		if !answered || isTransient(err) {
+			err = retry(ctx, func() error {
+				alone, err := c.adm.DescribeTransactions(ctx, id)
+				described, answered = alone[id]
+				return answerOf(answered, described.Err, err)
+			})
+		}
+		all[i] = transactionOf(id, &described)
+		all[i].Error = errorText(err)
 	}
 	return all
 }
 
-func (c *Client) transaction(ctx context.Context, id string) (Transaction, error) {
-	var described kadm.DescribedTransaction
-	err := retry(ctx, func() error {
-		all, err := c.adm.DescribeTransactions(ctx, id)
-		if err != nil {
-			return shardError(err)
-		}
-		described, err = all.On(id, nil)
-		return cmp.Or(err, described.Err)
-	})
+func transactionOf(id string, described *kadm.DescribedTransaction) Transaction {
 	t := Transaction{
 		TransactionSummary: TransactionSummary{id, described.State, described.ProducerID, described.Coordinator},
 		ProducerEpoch:      described.ProducerEpoch, TimeoutMillis: described.TimeoutMillis, Partitions: map[string][]int32{},
@@ -106,28 +113,32 @@ func (c *Client) transaction(ctx context.Context, id string) (Transaction, error
 	for _, topic := range described.Topics.Sorted() {
 		t.Partitions[topic.Topic] = slices.Sorted(slices.Values(topic.Partitions))
 	}
-	return t, err
+	return t
 }
 
 // AbortTransactions aborts the open transactions of these ids by fencing their producers, as a
 // restart of each producer would. An id without an open transaction is left alone.
 func (c *Client) AbortTransactions(ctx context.Context, ids []string, dryRun bool) []Outcome {
-	var outcomes []Outcome
-	for _, id := range unique(ids) {
-		o := Outcome{Name: id, Action: Aborted}
-		t, err := c.transaction(ctx, id)
+	all := c.DescribeTransactions(ctx, ids)
+	errs := inParallel(all, func(t Transaction) error {
 		switch {
-		case err != nil:
-		case t.State != stateOngoing:
+		case t.Error != "":
+			return errors.New(t.Error)
+		case t.State != stateOngoing || dryRun:
+			return nil
+		}
+		return c.fence(ctx, &t)
+	})
+	outcomes := make([]Outcome, len(all))
+	for i, t := range all {
+		o := Outcome{Name: t.ID, Action: Aborted}
+		if t.Error == "" && t.State != stateOngoing {
 			o.Action = Unchanged
-		case !dryRun:
-			err = c.fence(ctx, &t)
+		} else {
+			o.warnf("the abort discards the records and offsets of the open transaction of %s, in: %s", t.ID, display.PartitionSet(t.Partitions))
 		}
-		if o.Action == Aborted {
-			o.warnf("the abort discards the records and offsets of the open transaction of %s, in: %s", id, display.PartitionSet(t.Partitions))
-		}
-		o.finish(dryRun, err)
-		outcomes = append(outcomes, o)
+		o.finish(dryRun, errs[i])
+		outcomes[i] = o
 	}
 	return outcomes
 }
@@ -161,7 +172,7 @@ func (c *Client) AbortHanging(ctx context.Context, t OpenTransaction, dryRun boo
 	o.warnf("the abort discards the records of the %s", o.Name)
 	p, err := c.hangingProducer(ctx, t)
 	if err == nil && !dryRun {
-		err = c.writeAbortMarker(ctx, p, p.ProducerEpoch, max(p.CoordinatorEpoch, 0))
+		err = c.writeAbortMarker(ctx, p)
 	}
 	o.finish(dryRun, err)
 	return o
@@ -190,9 +201,9 @@ func (c *Client) hangingProducer(ctx context.Context, t OpenTransaction) (p kadm
 	return p, err
 }
 
-func (c *Client) writeAbortMarker(ctx context.Context, p kadm.DescribedProducer, producerEpoch int16, coordinatorEpoch int32) error {
+func (c *Client) writeAbortMarker(ctx context.Context, p kadm.DescribedProducer) error {
 	written, err := c.adm.WriteTxnMarkers(ctx, kadm.TxnMarkers{
-		ProducerID: p.ProducerID, ProducerEpoch: producerEpoch, CoordinatorEpoch: coordinatorEpoch,
+		ProducerID: p.ProducerID, ProducerEpoch: p.ProducerEpoch, CoordinatorEpoch: max(p.CoordinatorEpoch, 0),
 		Topics: kadm.TopicsSet{p.Topic: {p.Partition: {}}},
 	})
 	written.EachPartition(func(r kadm.TxnMarkersPartitionResponse) { err = cmp.Or(err, r.Err) })
