@@ -2,13 +2,16 @@ package admin
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
@@ -17,7 +20,7 @@ import (
 
 const upgradeTheCommand = "this kaas command is older than the brokers: upgrade it to their release"
 
-func refuseOutdated(route *api.Route) {
+func (s *Server) refuseOutdated(route *api.Route) {
 	carriers := []kmsg.Key{kmsg.ElectLeaders, kmsg.AlterPartitionAssignments, kmsg.DescribeQuorum, kmsg.CreateTopics, kmsg.DescribeConfigs, kmsg.IncrementalAlterConfigs}
 	if !slices.Contains(carriers, route.Key) {
 		return
@@ -25,11 +28,36 @@ func refuseOutdated(route *api.Route) {
 	start := route.Start
 	route.Start = func(ctx context.Context, r *protocol.Request) protocol.FinishFunc {
 		refusal := refusalOfOutdated(r.Message)
+		if described, is := refusal.(*kmsg.DescribeConfigsResponse); is && asksForProblems(r.Message) {
+			s.adviseAmongProblems(ctx, r.Conn, &described.Resources[0])
+		}
 		if refusal == nil {
 			return start(ctx, r)
 		}
 		return func(context.Context) (protocol.Reply, error) { return protocol.Reply{Message: refusal}, nil }
 	}
+}
+
+const outdatedProblems = "kaas.problems.all"
+
+func asksForProblems(request kmsg.Request) bool {
+	r, is := request.(*kmsg.DescribeConfigsRequest)
+	return is && len(r.Resources) == 1 && r.Resources[0].ResourceType == kmsg.ConfigResourceTypeBroker &&
+		slices.Equal(r.Resources[0].ConfigNames, []string{outdatedProblems})
+}
+
+// adviseAmongProblems replaces the error, which kaas status would not print, with a problem. The real
+// ones are listed too, or kaas repair-partition --all would say that nothing is damaged.
+func (s *Server) adviseAmongProblems(ctx context.Context, conn *protocol.Conn, resource *kmsg.DescribeConfigsResponseResource) {
+	c := &call{Server: s, conn: conn}
+	all := []declare.Problem{{Kind: declare.OtherProblem, Message: upgradeTheCommand}}
+	if c.mayCluster(auth.DescribeConfigs) {
+		known, _ := c.listProblems(ctx, adminapi.None{})
+		all = append(all, known...)
+	}
+	list, _ := json.Marshal(all) // strings and numbers always encode
+	resource.ErrorCode, resource.ErrorMessage = 0, nil
+	resource.Configs = []kmsg.DescribeConfigsResponseResourceConfig{{Name: outdatedProblems, Value: new(string(list))}}
 }
 
 // refusalOfOutdated returns nil for every other request.
@@ -86,6 +114,6 @@ func refusalOfOutdated(request kmsg.Request) kmsg.Response {
 
 func isOutdatedResource(kind kmsg.ConfigResourceType, names []string) bool {
 	const mirror = 100
-	lists := []string{"kaas.problems.all", "kaas.deleted.topics", "kaas.partition.volumes"}
+	lists := []string{outdatedProblems, "kaas.deleted.topics", "kaas.partition.volumes"}
 	return kind == mirror || (kind == kmsg.ConfigResourceTypeBroker && len(names) == 1 && slices.Contains(lists, names[0]))
 }

@@ -18,8 +18,6 @@ type rule struct {
 	acl    auth.Operation
 	denial string
 	on     place
-	// repeatable allows forwarding the request again when the outcome of an attempt is unknown.
-	repeatable bool
 	// hidesCauses logs the cause of a storage error instead of returning it, as Kafka's APIs do.
 	hidesCauses bool
 }
@@ -43,8 +41,9 @@ type record struct{ operation, resource, details string }
 // row is an operation, with its request and its response in JSON.
 type row struct {
 	rule
-	name    string
-	execute func(c *call, ctx context.Context, request []byte) (response any, _ error)
+	name       string
+	repeatable bool
+	execute    func(c *call, ctx context.Context, request []byte) (response any, _ error)
 	// record is nil for an operation that changes nothing.
 	record func(request []byte, response adminapi.Envelope) record
 }
@@ -53,11 +52,11 @@ type row struct {
 func bind[Q, A any](
 	operation adminapi.Operation[Q, A], execute func(*call, context.Context, Q) (A, error), describe func(Q, A, error) record, r rule,
 ) row {
-	bound := row{rule: r, name: string(operation)}
+	bound := row{rule: r, name: operation.Name, repeatable: operation.Repeatable}
 	bound.execute = func(c *call, ctx context.Context, body []byte) (any, error) {
 		var request Q
 		if err := json.Unmarshal(body, &request); err != nil {
-			return nil, adminapi.Refuse(kerr.InvalidRequest, "malformed request for %s: %v", operation, err)
+			return nil, adminapi.Refuse(kerr.InvalidRequest, "malformed request for %s: %v", operation.Name, err)
 		}
 		return execute(c, ctx, request)
 	}

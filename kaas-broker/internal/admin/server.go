@@ -62,21 +62,21 @@ func New(d Deps) (*Server, error) {
 func (s *Server) Mount(routes api.Table) {
 	for i := range routes {
 		route := &routes[i]
-		refuseOutdated(route)
+		s.refuseOutdated(route)
 		if route.Key != kmsg.DescribeConfigs {
 			continue
 		}
 		route.Start = s.serving(route.Start)
-		route.OnController = func(request kmsg.Request) bool { return ruleOf(request).on != addressee }
-		route.Repeatable = func(request kmsg.Request) bool { return ruleOf(request).repeatable }
+		route.OnController = func(request kmsg.Request) bool { return requestedRow(request).on != addressee }
+		route.Repeatable = func(request kmsg.Request) bool { return requestedRow(request).repeatable }
 		route.Uncertain = uncertain
 		route.Audit = s.audit
 	}
 }
 
-func ruleOf(request kmsg.Request) rule {
+func requestedRow(request kmsg.Request) row {
 	e, _ := adminapi.EnvelopeOf(request)
-	return rowOf(e.Operation).rule
+	return rowOf(e.Operation)
 }
 
 func (s *Server) serving(describeConfigs protocol.StartFunc) protocol.StartFunc {

@@ -10,6 +10,8 @@ var table = []row{
 	bind(adminapi.OpListBrokers, (*call).listBrokers, nil, rule{acl: auth.Describe}),
 	bind(adminapi.OpDrainBroker, (*call).drain, drainRecord("DrainBroker"), rule{acl: auth.Alter}),
 	bind(adminapi.OpUndrainBroker, (*call).undrain, drainRecord("UndrainBroker"), rule{acl: auth.Alter}),
+	// A report has the parts that Describe and DescribeConfigs allow.
+	bind(adminapi.OpReportStatus, (*call).reportStatus, nil, rule{acl: checkedByFunction}),
 	bind(adminapi.OpListProblems, (*call).listProblems, nil, rule{acl: auth.DescribeConfigs}),
 	// Diagnostics also need Alter.
 	bind(adminapi.OpCheckup, (*call).checkup, nil, rule{acl: auth.DescribeConfigs}),
@@ -18,13 +20,13 @@ var table = []row{
 
 	bind(adminapi.OpRepairPartition, (*call).repairPartition, repairRecord, rule{acl: auth.Alter}),
 	// Placements also need Describe, as DescribeLogDirs does, which names every topic too.
-	bind(adminapi.OpListPlacements, (*call).listPlacements, nil, rule{acl: auth.DescribeConfigs, on: controller, repeatable: true}),
-	bind(adminapi.OpListDeletedTopics, (*call).listDeletedTopics, nil, rule{acl: auth.DescribeConfigs, on: controller, repeatable: true}),
-	// A topic remembers the request that restored or cloned it. See authorizeRestore and authorizeClone.
-	bind(adminapi.OpRestoreTopic, (*call).restoreTopic, restoreRecord, rule{acl: checkedByFunction, on: controller, repeatable: true, hidesCauses: true}),
-	bind(adminapi.OpCloneTopic, (*call).cloneTopic, cloneRecord, rule{acl: checkedByFunction, on: controller, repeatable: true}),
+	bind(adminapi.OpListPlacements, (*call).listPlacements, nil, rule{acl: auth.DescribeConfigs, on: controller}),
+	bind(adminapi.OpListDeletedTopics, (*call).listDeletedTopics, nil, rule{acl: auth.DescribeConfigs, on: controller}),
+	// See authorizeRestore and authorizeClone.
+	bind(adminapi.OpRestoreTopic, (*call).restoreTopic, restoreRecord, rule{acl: checkedByFunction, on: controller, hidesCauses: true}),
+	bind(adminapi.OpCloneTopic, (*call).cloneTopic, cloneRecord, rule{acl: checkedByFunction, on: controller}),
 
-	bind(adminapi.OpListSnapshots, (*call).listSnapshots, nil, rule{acl: auth.Describe, denial: listingSnapshots, on: controller, repeatable: true}),
+	bind(adminapi.OpListSnapshots, (*call).listSnapshots, nil, rule{acl: auth.Describe, denial: listingSnapshots, on: controller}),
 	bind(adminapi.OpCreateSnapshot, (*call).createSnapshot, creationRecord, rule{acl: auth.Alter, denial: changingSnapshots, on: controller}),
 	bind(adminapi.OpDeleteSnapshot, (*call).deleteSnapshot, deletionRecord, rule{acl: auth.Alter, denial: changingSnapshots, on: controller}),
 	bind(adminapi.OpChangeBackup, (*call).changeBackup, backupRecord, rule{acl: auth.Alter, denial: changingSnapshots, on: controller}),
@@ -48,5 +50,5 @@ const (
 )
 
 func readingMirrors(acl auth.Operation) rule {
-	return rule{acl: acl, denial: describingMirrors, on: controller, repeatable: true, hidesCauses: true}
+	return rule{acl: acl, denial: describingMirrors, on: controller, hidesCauses: true}
 }

@@ -54,7 +54,7 @@ func EnvelopeOf(message any) (Envelope, bool) {
 func (o Operation[Q, A]) Request(request Q, timeout time.Duration) *kmsg.DescribeConfigsRequest {
 	body, _ := json.Marshal(request) // strings and numbers always encode
 	carrier := &kmsg.DescribeConfigsRequest{Version: 4}
-	Put(&carrier.UnknownTags, Envelope{Operation: string(o), Body: body, TimeoutMillis: int32(min(timeout.Milliseconds(), math.MaxInt32))})
+	Put(&carrier.UnknownTags, Envelope{Operation: o.Name, Body: body, TimeoutMillis: int32(min(timeout.Milliseconds(), math.MaxInt32))})
 	return carrier
 }
 
@@ -80,12 +80,12 @@ func (o Operation[Q, A]) Result(response kmsg.Response) (answer A, _ error) {
 		return answer, ErrNotKaas
 	}
 	e, _ := EnvelopeOf(response)
-	if e.Operation != string(o) {
+	if e.Operation != o.Name {
 		return answer, ErrOldBroker
 	}
 	if len(e.Body) > 0 {
 		if err := json.Unmarshal(e.Body, &answer); err != nil {
-			return answer, fmt.Errorf("decode the response to %s: %w", o, err)
+			return answer, fmt.Errorf("decode the response to %s: %w", o.Name, err)
 		}
 	}
 	return answer, e.Err()

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -25,7 +26,7 @@ func brokersCommand(p *Process) *cobra.Command {
 			c.diagnoses = true
 			return run(cmd, c, "brokers", writeBrokers, func(ctx context.Context, client *admin.Client) ([]admin.BrokerStatus, error) {
 				status, err := client.Status(ctx)
-				return status.Brokers, err
+				return status.Brokers, cmp.Or(err, status.StandbysErr)
 			})
 		},
 	})

@@ -262,6 +262,10 @@ func (r *request) inspect() (string, error) {
 	if err := tell(r.client, r.anyBroker, &kmsg.ListConfigResourcesRequest{Version: 1}); err != nil {
 		return "", err
 	}
+	metadataLog := kmsg.DescribeQuorumRequestTopic{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}
+	if err := tell(r.client, r.anyBroker, &kmsg.DescribeQuorumRequest{Topics: []kmsg.DescribeQuorumRequestTopic{metadataLog}}); err != nil {
+		return "", err
+	}
 	open := 0
 	for _, p := range producers.Topics[0].Partitions[0].ActiveProducers {
 		if p.CurrentTxnStartOffset >= 0 {

@@ -28,7 +28,7 @@ func TestCommandOfAnotherReleaseSaysWhatToUpgrade(t *testing.T) {
 	}
 	onTheController := []string{"snapshots create nightly", "topics clone orders copy", "topics list --deleted", "mirror list"}
 	all := append([]string{"brokers drain 1", "repair-partition orders 0", "clients close --user ada"}, onTheController...)
-	refused(current, "upgrade all brokers", append(all, "status")...)
+	refused(current, "upgrade all brokers", append(all, "status", "brokers")...)
 
 	// The new broker forwards to the old controller.
 	follower := c.Follower(t)
@@ -38,7 +38,7 @@ func TestCommandOfAnotherReleaseSaysWhatToUpgrade(t *testing.T) {
 	refused(current, "upgrade all brokers", onTheController...)
 
 	c.RollTo(t, current, func() {})
-	refused(released, "upgrade it", all...)
+	refused(released, "upgrade it", append(all, "status")...)
 	for line, unwanted := range map[string]string{"snapshots list": "nightly", "topics list": "copy", "brokers": "drained"} {
 		if output, status := run(current, line); status != 0 || strings.Contains(output, unwanted) {
 			t.Errorf("kaas %s exits with %d:\n%s", line, status, output)

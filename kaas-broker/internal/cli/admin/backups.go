@@ -71,7 +71,7 @@ func (c *Client) RemoteDeleteDelay(ctx context.Context) (delay time.Duration, ti
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(c.timeoutMillis)*time.Millisecond)
 	defer cancel()
 	brokers, err := c.liveBrokers(ctx)
-	if err != nil || c.tieredStatus(ctx, brokers) == nil {
+	if err != nil || len(c.tierSizes(ctx, brokers, nil)) == 0 {
 		return 0, false, err
 	}
 	settings, err := c.settings(ctx, BrokerResource(strconv.Itoa(int(slices.Min(brokers)))), RemoteDeleteDelayKey)

@@ -174,7 +174,7 @@ func brokerRoles(ctx context.Context, broker kmsg.Requestor) ([]adminapi.BrokerR
 }
 
 // fencedBrokers returns none for Kafka before 4.0, and after an error.
-func fencedBrokers(ctx context.Context, broker kmsg.Requestor) (fenced []BrokerStatus) {
+func fencedBrokers(ctx context.Context, broker kmsg.Requestor) (fenced []adminapi.FencedBroker) {
 	request := kmsg.NewPtrDescribeClusterRequest()
 	request.IncludeFencedBrokers = true
 	response, err := request.RequestWith(ctx, broker)
@@ -183,7 +183,7 @@ func fencedBrokers(ctx context.Context, broker kmsg.Requestor) (fenced []BrokerS
 	}
 	for _, b := range response.Brokers {
 		if b.IsFenced {
-			fenced = append(fenced, BrokerStatus{ID: b.NodeID, Address: address(b.Host, b.Port), Rack: b.Rack, State: brokerFenced})
+			fenced = append(fenced, adminapi.FencedBroker{ID: b.NodeID, Host: b.Host, Port: b.Port, Rack: b.Rack})
 		}
 	}
 	return fenced

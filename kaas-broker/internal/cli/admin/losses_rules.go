@@ -50,16 +50,17 @@ func (t transition) risks() risks {
 // warnOf returns the warnings by topic. It asks the cluster only about the transitions that can lose
 // something, and about all of those at once.
 func (c *Client) warnOf(ctx context.Context, transitions []transition) map[string][]string {
-	warnings := map[string][]string{}
+	var untiered []string
 	risky := map[string]transition{}
 	for _, t := range transitions {
 		if t.before.Remote.Enabled && !t.after.Remote.Enabled {
-			warnings[t.topic] = []string{c.remoteDeletionWarning(ctx, t.topic)}
+			untiered = append(untiered, t.topic)
 		}
 		if t.risks() != (risks{}) {
 			risky[t.topic] = t
 		}
 	}
+	warnings := c.remoteDeletionWarnings(ctx, untiered)
 	stocks := c.takeStocks(ctx, slices.Collect(maps.Keys(risky)))
 	unexpired := c.measure(ctx, risky, stocks)
 	for topic, t := range risky {

@@ -5,10 +5,8 @@ import (
 	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // runningBrokers is liveBrokers with those that wait for DNS caches. Metadata omits them, but the
@@ -23,15 +21,6 @@ func (c *Client) runningBrokers(ctx context.Context) ([]int32, error) {
 		ids = append(ids, settlingBrokers(roles, ids)...)
 	}
 	return ids, nil
-}
-
-// withProblemsOf adds the problems of settling brokers, one of which may be the active controller.
-// It is no problem that one does not answer yet.
-func (c *Client) withProblemsOf(ctx context.Context, settling []int32, reported []declare.Problem) []declare.Problem {
-	if more, _ := c.reportedProblems(ctx, settling); len(more) > 0 {
-		return problems.Merge(reported, more)
-	}
-	return reported
 }
 
 // settlingBrokers returns the brokers that wait for DNS caches, except the listed ones.

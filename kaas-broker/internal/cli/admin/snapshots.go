@@ -156,12 +156,6 @@ func requestSnapshotChange(ctx context.Context, broker kmsg.Requestor, change ad
 	return withCodeIfDenied(err)
 }
 
-// addSnapshots adds nothing after an error, which the check of the controller reports.
-func (s *Status) addSnapshots(ctx context.Context, broker kmsg.Requestor) {
-	list, _ := route.Call(ctx, broker, adminapi.OpListSnapshots, adminapi.SnapshotQuery{})
-	s.Snapshots, s.LastBackup = list.Snapshots, list.LastBackup
-}
-
 func withCodeIfDenied(err error) error {
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
 		return withCode(err)

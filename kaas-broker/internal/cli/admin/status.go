@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -29,12 +28,12 @@ type Status struct {
 	Healthy   bool   `json:"healthy"`
 	ClusterID string `json:"clusterId"`
 	// Controller is the id of the active controller, -1 if there is none.
-	Controller int32          `json:"controller"`
-	Topics     int            `json:"topics"`
-	Partitions int            `json:"partitions"`
-	Brokers    []BrokerStatus `json:"brokers"`
-	Volumes    []VolumeStatus `json:"volumes"`
-	Tiered     *TieredStatus  `json:"tiered,omitempty"`
+	Controller int32               `json:"controller"`
+	Topics     int                 `json:"topics"`
+	Partitions int                 `json:"partitions"`
+	Brokers    []BrokerStatus      `json:"brokers"`
+	Volumes    []VolumeStatus      `json:"volumes"`
+	Tiered     *adminapi.TieredSum `json:"tiered,omitempty"`
 	// ClusterVolume is that of a separate cluster directory.
 	ClusterVolume *adminapi.VolumeSpace `json:"clusterVolume,omitempty"`
 	// Snapshots and LastBackup are those of a cluster of kaas, if the user may describe it.
@@ -47,6 +46,8 @@ type Status struct {
 	Reported []declare.Problem `json:"reported,omitempty"`
 	// ProblemsUnknown means that ACLs keep this user from reading the brokers' lists.
 	ProblemsUnknown bool `json:"problemsUnknown,omitempty"`
+	// StandbysErr is adminapi.ErrOldBroker if that hides which brokers are standbys.
+	StandbysErr error `json:"-"`
 }
 
 // BrokerStatus is one broker of a Status.
@@ -78,65 +79,31 @@ func (s *Status) warnf(format string, args ...any) {
 
 // Status checks the cluster. It fails only if no broker returns metadata.
 func (c *Client) Status(ctx context.Context) (Status, error) {
-	live, err := route.Any(ctx, c.raw)
+	cluster, live, err := c.describeCluster(ctx)
 	if err != nil {
 		return Status{}, fmt.Errorf("describe the cluster: %w", err)
 	}
-	cluster, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, live)
-	if err != nil {
-		return Status{}, fmt.Errorf("describe the cluster: %w", err)
-	}
+	slices.SortFunc(cluster.Brokers, func(a, b kmsg.MetadataResponseBroker) int { return cmp.Compare(a.NodeID, b.NodeID) })
 	s := Status{
 		ClusterID: *cmp.Or(cluster.ClusterID, new("")), Controller: cluster.ControllerID,
 		Volumes: []VolumeStatus{}, Problems: []string{}, Warnings: []string{},
 	}
 	route.Discover(ctx, c.raw)
-	// The checks run at the same time, so that a frozen broker costs one timeout.
-	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
-	defer cancel()
-	var (
-		checks               sync.WaitGroup
-		quorum               kmsg.DescribeQuorumResponseTopicPartition
-		fenced               []BrokerStatus
-		roles                []adminapi.BrokerRole
-		volumes              []VolumeStatus
-		listErrs             []error
-		software             implementation
-		quorumErr, volumeErr error
-	)
-	ids, unreachable := make([]int32, len(cluster.Brokers)), make([]error, len(cluster.Brokers))
-	for i, b := range cluster.Brokers {
-		s.Brokers = append(s.Brokers, BrokerStatus{ID: b.NodeID, Address: address(b.Host, b.Port), Rack: b.Rack, State: brokerUp})
-		ids[i] = b.NodeID
-		checks.Go(func() { unreachable[i] = c.reach(ctx, b) })
+	answers := c.askForStatus(ctx, cluster, live)
+	overview := &answers.overview
+	s.Reported = answers.problems()
+	s.ClusterVolume = overview.ClusterVolume
+	if errors.Is(overview.err, adminapi.ErrOldBroker) {
+		s.StandbysErr = overview.err
 	}
-	quorumCtx, skipQuorum := context.WithCancel(ctx)
-	defer skipQuorum()
-	checks.Go(func() { quorum, quorumErr = awaitQuorum(quorumCtx, live) })
-	checks.Go(func() { fenced = fencedBrokers(ctx, live) })
-	checks.Go(func() { roles, _ = brokerRoles(ctx, live) })
-	checks.Go(func() {
-		software = c.identify(ctx, ids)
-		if software == kaas {
-			checks.Go(func() { s.ClusterVolume = c.ClusterVolume(ctx) })
-			checks.Go(func() { s.Tiered = c.tieredStatus(ctx, ids) })
-			checks.Go(func() { s.addSnapshots(quorumCtx, live) })
-		}
-		volumes, volumeErr = c.volumes(ctx, ids, software)
-	})
-	checks.Go(func() {
-		if s.Reported, listErrs = c.reportedProblems(ctx, ids); s.reports(declare.NoController, "") {
-			skipQuorum()
-		}
-	})
-	checks.Wait()
-	s.Reported = c.withProblemsOf(ctx, settlingBrokers(roles, ids), s.Reported)
-	s.addBrokers(unreachable, fenced, roles)
-	s.addController(&quorum, quorumErr)
+	s.addSums(answers.brokers)
+	s.addBrokers(cluster.Brokers, answers)
+	s.addController(answers.quorum, answers.quorumErr)
 	// kaas does not replicate: it lists a fenced broker as a replica that is out of sync.
-	s.addPartitions(cluster.Topics, software == apacheKafka || software == unidentified && len(fenced) == 0)
-	s.addVolumes(volumes, volumeErr)
-	s.addReported(ids, listErrs)
+	unidentified := !isAnswer(overview.err)
+	s.addPartitions(cluster.Topics, errors.Is(overview.err, adminapi.ErrNotKaas) || (unidentified && len(overview.Fenced) == 0))
+	s.addVolumes(answers.volumes())
+	s.addReported(answers.brokers)
 	s.Healthy = len(s.Problems) == 0
 	return s, nil
 }
@@ -146,8 +113,26 @@ const checkTimeout = 10 * time.Second
 
 func address(host string, port int32) string { return net.JoinHostPort(host, strconv.Itoa(int(port))) }
 
-func (s *Status) addBrokers(unreachable []error, fenced []BrokerStatus, roles []adminapi.BrokerRole) {
-	for _, role := range roles {
+// addSums adds the tiered partitions of all brokers, and the active controller's snapshots.
+func (s *Status) addSums(answers []brokerAnswer) {
+	var tiered adminapi.TieredSum
+	for _, a := range answers {
+		tiered.TierSizes = tiered.Plus(a.Tiered.TierSizes)
+		tiered.Partitions += a.Tiered.Partitions
+		if a.Quorum != nil {
+			s.Snapshots, s.LastBackup = a.Snapshots.Snapshots, a.Snapshots.LastBackup
+		}
+	}
+	if tiered.Partitions > 0 {
+		s.Tiered = &tiered
+	}
+}
+
+func (s *Status) addBrokers(listed []kmsg.MetadataResponseBroker, answers *statusAnswers) {
+	for _, b := range listed {
+		s.Brokers = append(s.Brokers, BrokerStatus{ID: b.NodeID, Address: address(b.Host, b.Port), Rack: b.Rack, State: brokerUp})
+	}
+	for _, role := range answers.overview.Roles {
 		if b := s.broker(role.Broker); b != nil {
 			b.Standby = role.Standby
 		} else if role.Standby == string(assignment.Settling) {
@@ -158,14 +143,15 @@ func (s *Status) addBrokers(unreachable []error, fenced []BrokerStatus, roles []
 				"kaas status on an internal listener says which", role.Broker)
 		}
 	}
-	for i, err := range unreachable {
-		if err != nil {
+	for i, a := range answers.brokers {
+		if a.unreachable != nil {
 			s.Brokers[i].State = brokerUnreachable
-			s.problemf("%v", err)
+			s.problemf("%v", a.unreachable)
 		}
 	}
-	for _, b := range fenced {
-		s.Brokers = append(slices.DeleteFunc(s.Brokers, func(listed BrokerStatus) bool { return listed.ID == b.ID }), b)
+	for _, b := range answers.overview.Fenced {
+		s.Brokers = slices.DeleteFunc(s.Brokers, func(other BrokerStatus) bool { return other.ID == b.ID })
+		s.Brokers = append(s.Brokers, BrokerStatus{ID: b.ID, Address: address(b.Host, b.Port), Rack: b.Rack, State: brokerFenced})
 		if !s.reports(declare.BrokerFenced, "") {
 			s.add(problems.Fenced(b.ID, ""))
 		}
@@ -173,60 +159,13 @@ func (s *Status) addBrokers(unreachable []error, fenced []BrokerStatus, roles []
 	slices.SortFunc(s.Brokers, func(a, b BrokerStatus) int { return cmp.Compare(a.ID, b.ID) })
 }
 
-// errNoQuorum means that the cluster does not serve DescribeQuorum, as Kafka with ZooKeeper.
-var errNoQuorum = errors.New("no metadata quorum")
-
-// awaitQuorum retries during a change of the active controller.
-func awaitQuorum(ctx context.Context, broker kmsg.Requestor) (quorum kmsg.DescribeQuorumResponseTopicPartition, err error) {
-	err = retry(ctx, func() (err error) {
-		quorum, err = describeQuorum(ctx, broker)
-		return err
-	})
-	return quorum, err
-}
-
-// describeQuorum reaches the active controller through a broker. In KRaft mode, Metadata names a
-// random broker as the controller.
-func describeQuorum(ctx context.Context, broker kmsg.Requestor) (quorum kmsg.DescribeQuorumResponseTopicPartition, err error) {
-	request := kmsg.NewPtrDescribeQuorumRequest()
-	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
-	if served, err := servesAPI(ctx, broker, request.Key()); !served {
-		return quorum, cmp.Or(err, errNoQuorum)
-	}
-	response, err := request.RequestWith(ctx, broker)
-	if err != nil {
-		return quorum, err
-	}
-	if response.ErrorCode != 0 || len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
-		return quorum, cmp.Or(kerr.ErrorForCode(response.ErrorCode), ErrNoAnswer)
-	}
-	quorum = response.Topics[0].Partitions[0]
-	return quorum, kerr.ErrorForCode(quorum.ErrorCode)
-}
-
-func servesAPI(ctx context.Context, broker kmsg.Requestor, key int16) (bool, error) {
-	response, err := apiVersions(ctx, broker)
-	if err != nil {
-		return false, err
-	}
-	return slices.ContainsFunc(response.ApiKeys, func(api kmsg.ApiVersionsResponseApiKey) bool { return api.ApiKey == key }), nil
-}
-
-func apiVersions(ctx context.Context, broker kmsg.Requestor) (*kmsg.ApiVersionsResponse, error) {
-	request := kmsg.NewPtrApiVersionsRequest()
-	// Brokers require these fields, and kgo does not fill them in for a request to a chosen broker.
-	request.ClientSoftwareName, request.ClientSoftwareVersion = "kaas", "1"
-	response, err := request.RequestWith(ctx, broker)
-	if err != nil {
-		return nil, err
-	}
-	return response, kerr.ErrorForCode(response.ErrorCode)
-}
-
-func (s *Status) addController(quorum *kmsg.DescribeQuorumResponseTopicPartition, err error) {
+func (s *Status) addController(quorum *adminapi.Quorum, err error) {
 	switch {
 	case err == nil:
-		s.Controller = quorum.LeaderID
+		s.Controller = quorum.Controller
+		for i := range s.Brokers {
+			s.Brokers[i].LastHeartbeat = quorum.Heard[s.Brokers[i].ID]
+		}
 	case errors.Is(err, kerr.ClusterAuthorizationFailed):
 		s.warnf("the controller was not checked: that needs Describe on the cluster")
 	case s.reports(declare.NoController, ""):
@@ -235,11 +174,6 @@ func (s *Status) addController(quorum *kmsg.DescribeQuorumResponseTopicPartition
 	}
 	if s.Controller < 0 && !s.reports(declare.NoController, "") {
 		s.problemf("there is no active controller")
-	}
-	for _, replica := range slices.Concat(quorum.CurrentVoters, quorum.Observers) {
-		if b := s.broker(replica.ReplicaID); b != nil && replica.LastFetchTimestamp > 0 {
-			b.LastHeartbeat = time.UnixMilli(replica.LastFetchTimestamp).UTC()
-		}
 	}
 }
 

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
@@ -73,15 +71,27 @@ func (s *Status) add(merged ...declare.Problem) {
 	}
 }
 
-func (s *Status) addReported(brokers []int32, errs []error) {
+func (all *statusAnswers) problems() []declare.Problem {
+	lists := make([][]declare.Problem, len(all.brokers))
+	for i, a := range all.brokers {
+		lists[i] = a.Problems
+	}
+	if len(all.settling) > 0 {
+		return problems.Merge(problems.OfCluster(lists...), all.settling)
+	}
+	return problems.OfCluster(lists...)
+}
+
+func (s *Status) addReported(answers []brokerAnswer) {
 	s.add(s.Reported...)
-	for i, err := range errs {
-		switch b := s.broker(brokers[i]); {
-		case errors.Is(err, kerr.ClusterAuthorizationFailed):
-			s.ProblemsUnknown = true
-		case errors.Is(err, adminapi.ErrOldBroker):
-			s.problemf("broker %d did not list its problems: %v", brokers[i], err)
-		case err != nil && b != nil && b.State == brokerUp:
+	for _, a := range answers {
+		switch b := s.broker(a.id); {
+		case a.err == nil:
+			s.ProblemsUnknown = s.ProblemsUnknown || !a.MayDescribeConfigs
+		case errors.Is(a.err, adminapi.ErrNotKaas):
+		case errors.Is(a.err, adminapi.ErrOldBroker):
+			s.problemf("broker %d did not list its problems: %v", a.id, a.err)
+		case b != nil && b.State == brokerUp:
 			s.problemf("broker %d did not list its problems", b.ID)
 		}
 	}

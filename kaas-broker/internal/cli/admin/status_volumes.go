@@ -1,20 +1,14 @@
 package admin
 
 import (
-	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/logdirs"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
@@ -80,104 +74,63 @@ func (s *Status) explains(err error) bool {
 }
 
 // volumes may return both some volumes and an error.
-func (c *Client) volumes(ctx context.Context, brokers []int32, software implementation) ([]VolumeStatus, error) {
-	if software == kaas {
-		return c.sharedVolumes(ctx, brokers)
-	}
-	volumes, errs := make([][]VolumeStatus, len(brokers)), make([]error, len(brokers))
-	var requests sync.WaitGroup
-	for i, id := range brokers {
-		requests.Go(func() { volumes[i], errs[i] = c.logDirs(ctx, id) })
-	}
-	requests.Wait()
+func (all *statusAnswers) volumes() (volumes []VolumeStatus, _ error) {
+	var sharing []brokerAnswer
 	var failed brokersError
-	for i, err := range errs {
-		if err == nil {
-			continue
-		}
-		failed.brokers = append(failed.brokers, brokers[i])
-		if failed.err == nil || errors.Is(err, kerr.ClusterAuthorizationFailed) {
-			failed.err = err
-		}
-	}
-	if failed.err != nil {
-		return slices.Concat(volumes...), &failed
-	}
-	return slices.Concat(volumes...), nil
-}
-
-// implementation is the software that a cluster runs.
-type implementation int
-
-const (
-	unidentified implementation = iota
-	kaas
-	apacheKafka
-)
-
-// identify believes the first broker that answers, so that a frozen one does not delay the check.
-func (c *Client) identify(ctx context.Context, brokers []int32) implementation {
-	answers := make(chan error, len(brokers))
-	for _, id := range brokers {
-		go func() { // ends with ctx
-			_, err := route.Call(ctx, route.To(ctx, c.raw, id), adminapi.OpListProblems, adminapi.None{})
-			answers <- err
-		}()
-	}
-	for range brokers {
-		switch err := <-answers; {
-		case err == nil, errors.Is(err, adminapi.ErrOldBroker):
-			return kaas
-		case errors.Is(err, adminapi.ErrNotKaas):
-			return apacheKafka
-		case errors.Is(err, kerr.ClusterAuthorizationFailed):
-			return unidentified
-		}
-	}
-	return unidentified
-}
-
-func (c *Client) sharedVolumes(ctx context.Context, brokers []int32) ([]VolumeStatus, error) {
-	view, err := logdirs.LookAt(ctx, c.raw, brokers)
-	if err != nil {
-		return nil, err
-	}
-	volumes := make([]VolumeStatus, len(view.Volumes))
-	for i := range view.Volumes {
-		v := &view.Volumes[i]
-		volumes[i] = VolumeStatus{v.Name, v.Path, len(v.Partitions), v.Size(), v.Free, v.Total, errorText(v.Offline)}
-		if v.Offline == nil && len(v.Blind) > 0 {
-			volumes[i].Error = fmt.Sprintf("brokers %v cannot use it", v.Blind)
-		}
-	}
-	if len(view.Silent) > 0 {
-		return volumes, &brokersError{view.Silent, fmt.Errorf("no answer from brokers %v", view.Silent)}
-	}
-	return volumes, nil
-}
-
-// logDirs does not use kadm, which leaves out the size of the file system.
-func (c *Client) logDirs(ctx context.Context, broker int32) ([]VolumeStatus, error) {
-	response, err := kmsg.NewPtrDescribeLogDirsRequest().RequestWith(ctx, c.raw.Broker(int(broker)))
-	if err != nil {
-		return nil, fmt.Errorf("broker %d: %w", broker, err)
-	}
-	if len(response.Dirs) == 0 { // versions before 3 have no error code
-		return nil, cmp.Or(kerr.ErrorForCode(response.ErrorCode), error(kerr.ClusterAuthorizationFailed))
-	}
-	volumes := make([]VolumeStatus, len(response.Dirs))
-	for i, dir := range response.Dirs {
-		v := VolumeStatus{
-			Name: fmt.Sprintf("broker-%d", broker), Path: dir.Dir, FreeBytes: dir.UsableBytes, TotalBytes: dir.TotalBytes,
-			Error: errorText(kerr.ErrorForCode(dir.ErrorCode)),
-		}
-		for _, topic := range dir.Topics {
-			for _, p := range topic.Partitions {
-				v.Partitions++
-				v.Bytes += p.Size
+	for _, a := range all.brokers {
+		switch {
+		case a.volumesErr != nil:
+			failed.brokers = append(failed.brokers, a.id)
+			if failed.err == nil || errors.Is(a.volumesErr, kerr.ClusterAuthorizationFailed) {
+				failed.err = brokerFailure(a.id, a.volumesErr)
+			}
+		case a.MayDescribeConfigs: // so the volumes have names
+			sharing = append(sharing, a)
+		default:
+			for _, v := range a.Volumes {
+				name := fmt.Sprint("broker-", a.id)
+				volumes = append(volumes, VolumeStatus{name, v.Path, v.Partitions, v.Bytes, v.FreeBytes, v.TotalBytes, errorText(kerr.ErrorForCode(v.ErrorCode))})
 			}
 		}
-		volumes[i] = v
+	}
+	volumes = append(sharedVolumes(sharing), volumes...)
+	if failed.err != nil {
+		return volumes, &failed
 	}
 	return volumes, nil
+}
+
+// sharedVolumes has each volume that any broker is configured with, in their order.
+func sharedVolumes(answers []brokerAnswer) (volumes []VolumeStatus) {
+	for _, a := range answers {
+		for _, v := range a.Volumes {
+			if !slices.ContainsFunc(volumes, func(listed VolumeStatus) bool { return listed.Name == v.Name }) {
+				volumes = append(volumes, sharedVolume(v, answers))
+			}
+		}
+	}
+	return volumes
+}
+
+// sharedVolume adds up what the brokers report of a volume. first is the first broker's part.
+func sharedVolume(first adminapi.VolumeUsage, answers []brokerAnswer) VolumeStatus {
+	sum := VolumeStatus{Name: first.Name, Path: first.Path, FreeBytes: -1, TotalBytes: -1}
+	var unable []int32
+	for _, a := range answers {
+		i := slices.IndexFunc(a.Volumes, func(v adminapi.VolumeUsage) bool { return v.Name == first.Name })
+		if i < 0 || a.Volumes[i].ErrorCode != 0 {
+			unable = append(unable, a.id)
+			continue
+		}
+		v := a.Volumes[i]
+		sum.Partitions += v.Partitions
+		sum.Bytes += v.Bytes
+		sum.FreeBytes, sum.TotalBytes = v.FreeBytes, v.TotalBytes
+	}
+	if len(unable) == len(answers) {
+		sum.Error = errorText(kerr.ErrorForCode(first.ErrorCode))
+	} else if len(unable) > 0 {
+		sum.Error = fmt.Sprintf("brokers %v cannot use it", unable)
+	}
+	return sum
 }

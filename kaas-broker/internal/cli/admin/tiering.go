@@ -23,13 +23,6 @@ type PartitionTiers struct {
 	LastTieredOffset int64 `json:"lastTieredOffset"` // also -1 before the first upload
 }
 
-// TieredStatus is the sum of a cluster's tiered partitions.
-type TieredStatus struct {
-	adminapi.TierSizes
-
-	Partitions int `json:"partitions"`
-}
-
 func (c *Client) addTiers(ctx context.Context, topics []*Topic) {
 	if len(topics) == 0 {
 		return
@@ -54,7 +47,7 @@ func (c *Client) addTiers(ctx context.Context, topics []*Topic) {
 			}
 		}
 	}
-	for _, reported := range c.tierSizes(ctx, leaders, asked...) {
+	for _, reported := range c.tierSizes(ctx, leaders, asked) {
 		if p := tiers[topicPartition{reported.Topic, reported.Partition}]; p != nil {
 			p.TierSizes = reported.TierSizes
 		}
@@ -64,39 +57,33 @@ func (c *Client) addTiers(ctx context.Context, topics []*Topic) {
 // RemoteDeletion begins the warning of a change that disables tiered storage.
 const RemoteDeletion = "disabling tiered storage deletes"
 
-// remoteDeletionWarning leaves offsets unnamed if their brokers do not answer.
-func (c *Client) remoteDeletionWarning(ctx context.Context, topic string) string {
-	starts, _ := c.adm.ListStartOffsets(ctx, topic)
-	locals, localErr := c.adm.ListLocalLogStartOffsets(ctx, topic)
-	var ranges []string
-	for _, partition := range slices.Sorted(maps.Keys(starts[topic])) {
-		start := starts[topic][partition]
-		if local, _ := offsetOf(locals, localErr, topic, partition); start.Err == nil && local > start.Offset {
-			ranges = append(ranges, fmt.Sprintf("offsets %d to %d of partition %d", start.Offset, local-1, partition))
+// remoteDeletionWarnings leaves offsets unnamed if their brokers do not answer.
+func (c *Client) remoteDeletionWarnings(ctx context.Context, topics []string) map[string][]string {
+	warnings := map[string][]string{}
+	if len(topics) == 0 { // kadm would list all
+		return warnings
+	}
+	starts, _ := c.adm.ListStartOffsets(ctx, topics...)
+	locals, localErr := c.adm.ListLocalLogStartOffsets(ctx, topics...)
+	for _, topic := range topics {
+		var ranges []string
+		for _, partition := range slices.Sorted(maps.Keys(starts[topic])) {
+			start := starts[topic][partition]
+			if local, _ := offsetOf(locals, localErr, topic, partition); start.Err == nil && local > start.Offset {
+				ranges = append(ranges, fmt.Sprintf("offsets %d to %d of partition %d", start.Offset, local-1, partition))
+			}
 		}
+		warning := fmt.Sprintf("%s all records of %s that are only in remote storage", RemoteDeletion, topic)
+		if len(ranges) > 0 {
+			warning += ": " + strings.Join(ranges, ", ")
+		}
+		warnings[topic] = []string{warning}
 	}
-	warning := fmt.Sprintf("%s all records of %s that are only in remote storage", RemoteDeletion, topic)
-	if len(ranges) > 0 {
-		warning += ": " + strings.Join(ranges, ", ")
-	}
-	return warning
+	return warnings
 }
 
-// tieredStatus returns nil if no broker reports a tiered partition.
-func (c *Client) tieredStatus(ctx context.Context, brokers []int32) *TieredStatus {
-	partitions := c.tierSizes(ctx, brokers)
-	if len(partitions) == 0 {
-		return nil
-	}
-	s := &TieredStatus{Partitions: len(partitions)}
-	for _, p := range partitions {
-		s.TierSizes = s.Plus(p.TierSizes)
-	}
-	return s
-}
-
-// tierSizes asks about some topics, or all. It leaves out the brokers that do not answer.
-func (c *Client) tierSizes(ctx context.Context, brokers []int32, topics ...kmsg.DescribeLogDirsRequestTopic) []adminapi.TieredPartition {
+// tierSizes asks about some topics, or with nil about all. It leaves out the brokers that do not answer.
+func (c *Client) tierSizes(ctx context.Context, brokers []int32, topics []kmsg.DescribeLogDirsRequestTopic) []adminapi.TieredPartition {
 	lists := make([][]adminapi.TieredPartition, len(brokers))
 	var requests sync.WaitGroup
 	for i, id := range brokers {

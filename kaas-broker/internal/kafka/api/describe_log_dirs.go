@@ -42,13 +42,18 @@ func (h *Handlers) describeLogDirs(ctx context.Context, r *protocol.Request, req
 		adminapi.Put(&response.UnknownTags, h.tierSizes(request))
 		return response, nil
 	}
+	response.Dirs = h.measuredDirs(ctx, request)
+	return response, ctx.Err()
+}
+
+// measuredDirs has a directory for each of Volumes.Members.
+func (h *Handlers) measuredDirs(ctx context.Context, request *kmsg.DescribeLogDirsRequest) []kmsg.DescribeLogDirsResponseDir {
 	h.Volumes.AwaitOpening(ctx) // the response could only call them offline
 	dirs := h.logDirs()
 	for _, reported := range h.measure(ctx, h.askedFor(request), dirs) {
 		dirs.add(reported)
 	}
-	response.Dirs = dirs.rows
-	return response, ctx.Err()
+	return dirs.rows
 }
 
 func (h *Handlers) tierSizes(request *kmsg.DescribeLogDirsRequest) (all []adminapi.TieredPartition) {

@@ -96,15 +96,14 @@ func Look(ctx context.Context, cluster *kgo.Client) (*View, error) {
 	for i, broker := range metadata.Brokers {
 		brokers[i] = broker.NodeID
 	}
-	view, err := LookAt(ctx, cluster, brokers)
+	view, err := lookAt(ctx, cluster, brokers)
 	if err == nil {
 		view.findUnlisted(ctx, cluster, metadata)
 	}
 	return view, err
 }
 
-// LookAt is Look for a caller that knows the brokers.
-func LookAt(ctx context.Context, cluster *kgo.Client, brokers []int32) (_ *View, err error) {
+func lookAt(ctx context.Context, cluster *kgo.Client, brokers []int32) (_ *View, err error) {
 	tales := make([]tale, len(brokers))
 	var asking sync.WaitGroup
 	for i, id := range brokers {

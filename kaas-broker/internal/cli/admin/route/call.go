@@ -2,7 +2,6 @@ package route
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -17,13 +16,6 @@ const callTimeout = 30 * time.Second
 // maxRequestBytes is the longest tagged field that brokers accept.
 const maxRequestBytes = 2 << 20
 
-// slow are the operations that may take longer than franz-go waits for a usual response. It sends them on
-// a second connection, which kaas clients would list.
-var slow = []string{
-	string(adminapi.OpRepairPartition), string(adminapi.OpRestoreTopic), string(adminapi.OpCloneTopic),
-	string(adminapi.OpCreateSnapshot), string(adminapi.OpDeleteSnapshot), string(adminapi.OpChangeBackup),
-}
-
 // Call sends one of kaas's own operations to a broker that Any or To has returned. Besides those of
 // the connection, its errors are those of adminapi.Operation.Result.
 func Call[Request, Response any](
@@ -34,11 +26,15 @@ func Call[Request, Response any](
 		timeout = time.Until(deadline)
 	}
 	var carrier kmsg.Request = operation.Request(request, timeout)
-	if slices.Contains(slow, string(operation)) {
+	if operation.Slow {
 		carrier = operation.TimedRequest(request, timeout)
 	}
 	if len(carrier.AppendTo(nil)) > maxRequestBytes {
-		return answer, adminapi.Refuse(kerr.InvalidRequest, "the request for %s is longer than 2 MiB", operation)
+		return answer, adminapi.Refuse(kerr.InvalidRequest, "the request for %s is longer than 2 MiB", operation.Name)
+	}
+	if w, is := broker.(way); is && !operation.Repeatable {
+		w.once = true
+		broker = w
 	}
 	response, err := broker.Request(ctx, carrier)
 	if err != nil {

@@ -218,7 +218,7 @@ func To(ctx context.Context, client *kgo.Client, id int32) kmsg.Requestor {
 		if other, err := first(ctx, known(client), forwardsTo(id)); err == nil {
 			forwarding <- way{through: other, to: id}
 		} else {
-			forwarding <- way{through: direct.through, to: id, lost: true}
+			forwarding <- way{through: direct.through, to: id, once: true} // franz-go would repeat a failed dial until the timeout
 		}
 	}()
 	for {
@@ -236,13 +236,13 @@ func To(ctx context.Context, client *kgo.Client, id int32) kmsg.Requestor {
 type way struct {
 	through *kgo.Broker
 	to      int32
-	lost    bool // there is no route, and franz-go would repeat a failed dial until the timeout
+	once    bool // a failed request is not repeated
 }
 
 func (w way) Request(ctx context.Context, request kmsg.Request) (kmsg.Response, error) {
 	adminapi.SetAddressee(request, adminapi.Addressee{Broker: w.to})
 	send := w.through.RetriableRequest
-	if e, _ := adminapi.EnvelopeOf(request); w.lost || e.Operation == string(adminapi.OpRepairPartition) { // a repeated repair would lose the first one's report
+	if w.once {
 		send = w.through.Request
 	}
 	response, err := send(ctx, request)
