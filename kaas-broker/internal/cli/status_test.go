@@ -1,13 +1,19 @@
 package cli_test
 
 import (
+	"context"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
+	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
 func TestStatusBlamesOnlyTheBrokerThatIsDown(t *testing.T) {
@@ -54,4 +60,28 @@ func TestStatusAsksTheActiveController(t *testing.T) {
 	sh := clitest.NewShell(t, brokertest.Start(t).Addr())
 	sh.Await("status", 0)
 	sh.Expect("status -o json", 0, `"lastHeartbeat"`)
+}
+
+func TestStatusAsksApacheKafkaWithStandardRequests(t *testing.T) {
+	t.Parallel()
+	var failing atomic.Bool
+	wrap := func(api protocol.API) protocol.API {
+		start := ignoreOperations(api).Start
+		api.Start = func(ctx context.Context, r *protocol.Request) protocol.FinishFunc {
+			request, is := r.Message.(*kmsg.DescribeLogDirsRequest)
+			if !is || !failing.Load() {
+				return start(ctx, r)
+			}
+			response := &kmsg.DescribeLogDirsResponse{Version: request.Version, ErrorCode: kerr.KafkaStorageError.Code}
+			return func(context.Context) (protocol.Reply, error) { return protocol.Reply{Message: response}, nil }
+		}
+		return api
+	}
+	kafka, _ := serveWith(t, broker.Options{WrapAPI: wrap}, config.Input{})
+	sh := clitest.NewShell(t, kafka.Addr("PLAINTEXT").String())
+	sh.Await("status", 0, "broker-0 0 0 B", "No problems.")
+	sh.Expect("status -o json", 0, `"lastHeartbeat"`)
+	failing.Store(true)
+	sh.Await("status", 1, "Problem:", "KAFKA_STORAGE_ERROR", "!No problems")
+	sh.Expect("status -o json", 1, `"healthy": false`)
 }
