@@ -96,14 +96,15 @@ func Look(ctx context.Context, cluster *kgo.Client) (*View, error) {
 	for i, broker := range metadata.Brokers {
 		brokers[i] = broker.NodeID
 	}
-	view, err := lookAt(ctx, cluster, brokers)
+	view, err := LookAt(ctx, cluster, brokers)
 	if err == nil {
 		view.findUnlisted(ctx, cluster, metadata)
 	}
 	return view, err
 }
 
-func lookAt(ctx context.Context, cluster *kgo.Client, brokers []int32) (_ *View, err error) {
+// LookAt is Look for a caller that knows the brokers.
+func LookAt(ctx context.Context, cluster *kgo.Client, brokers []int32) (_ *View, err error) {
 	tales := make([]tale, len(brokers))
 	var asking sync.WaitGroup
 	for i, id := range brokers {
