@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/discovery"
 	kubernetes "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -92,10 +93,15 @@ func addControllers(ctx context.Context, m manager.Manager, o Options) error {
 	writer := owned.Writer{Client: cached, Cluster: o.Cluster}
 	reporter := condition.Reporter{Client: cached, Events: m.GetEventRecorder(owned.Operator)}
 	detector := newDetector(m.GetAPIReader())
+	served, err := discovery.NewDiscoveryClientForConfigAndClient(m.GetConfig(), m.GetHTTPClient())
+	if err != nil {
+		return err
+	}
 	users := &user.Reconciler{
 		Writer: writer, Reporter: reporter, Uncached: m.GetAPIReader(),
 		Namespace: o.Namespace, SecretPrefix: o.SecretPrefix, Overlap: o.PasswordOverlap, Restricted: o.RestrictUsers,
 		ClientsCASecret: o.ClientsCASecret, ClusterCASecret: o.ClusterCASecret, Pruning: detector, Teams: o.Teams,
+		CRDStays: func(ctx context.Context) (bool, error) { return userCRDStays(ctx, served.RESTClient()) },
 	}
 	uncached, err := client.New(m.GetConfig(), client.Options{
 		HTTPClient: m.GetHTTPClient(), Scheme: m.GetScheme(), Mapper: m.GetRESTMapper(), FieldOwner: owned.Operator,

@@ -63,6 +63,18 @@ func (w Writer) Labels() client.MatchingLabels {
 // Apply reads the object of o's name and namespace into o, calls mutate, and creates or updates
 // the object if anything differs. The error wraps ErrForeign, mutate's error or the API server's.
 func (w Writer) Apply(ctx context.Context, owner, o client.Object, mutate func() error) error {
+	return w.ApplyUnreferenced(ctx, owner, o, func() error {
+		if err := mutate(); err != nil || owner == nil || owner.GetNamespace() != o.GetNamespace() {
+			return err
+		}
+		// Blocking the owner's deletion would need permissions on its finalizers on OpenShift.
+		return controllerutil.SetControllerReference(owner, o, w.Client.Scheme(),
+			controllerutil.WithBlockOwnerDeletion(false))
+	})
+}
+
+// ApplyUnreferenced is Apply without an owner reference, so Kubernetes does not delete o with its owner.
+func (w Writer) ApplyUnreferenced(ctx context.Context, owner, o client.Object, mutate func() error) error {
 	result, err := controllerutil.CreateOrUpdate(ctx, w.Client, o, func() error {
 		if o.GetResourceVersion() != "" && !w.Owns(owner, o) {
 			return ErrForeign
@@ -72,12 +84,7 @@ func (w Writer) Apply(ctx context.Context, owner, o client.Object, mutate func()
 		}
 		o.SetLabels(labels.Merge(o.GetLabels(), labels.Set(w.Labels())))
 		o.SetAnnotations(labels.Merge(o.GetAnnotations(), labels.Set{ownerAnnotation: w.describeOwner(owner, o)}))
-		if owner == nil || owner.GetNamespace() != o.GetNamespace() {
-			return nil
-		}
-		// Blocking the owner's deletion would need permissions on its finalizers on OpenShift.
-		return controllerutil.SetControllerReference(owner, o, w.Client.Scheme(),
-			controllerutil.WithBlockOwnerDeletion(false))
+		return nil
 	})
 	if err != nil {
 		return fmt.Errorf("write %s: %w", w.describe(o), err)

@@ -30,6 +30,8 @@ type release struct {
 	t      *testing.T
 	users  *user.Reconciler
 	copies *secretcopy.Reconciler
+
+	crdGone bool
 }
 
 func install(t *testing.T, api *operatortest.API, namespace string, targets ...string) *release {
@@ -43,11 +45,13 @@ func install(t *testing.T, api *operatortest.API, namespace string, targets ...s
 	})
 	writer, reporter := owned.Writer{Client: limited, Cluster: "kaas"}, condition.Reporter{Client: limited, Events: api}
 	r := &release{API: api, t: t, users: &user.Reconciler{Writer: writer, Reporter: reporter, Uncached: limited, Namespace: namespace}}
+	r.users.CRDStays = func(context.Context) (bool, error) { return !r.crdGone, nil }
 	r.copies = &secretcopy.Reconciler{
 		Writer: writer, Cache: limited, Reporter: reporter, Namespace: namespace,
 		Allowed: []string{"shop", "billing", "missing", namespace}, Source: r.users.Published,
 	}
-	must.Succeed(r.t, api.Admin.Create(t.Context(), &v1alpha1.KafkaUser{ObjectMeta: adaIn(namespace), Spec: v1alpha1.KafkaUserSpec{
+	ada := metav1.ObjectMeta{Namespace: namespace, Name: "ada", UID: "first"}
+	must.Succeed(r.t, api.Admin.Create(t.Context(), &v1alpha1.KafkaUser{ObjectMeta: ada, Spec: v1alpha1.KafkaUserSpec{
 		Authentication: &v1alpha1.UserAuthentication{Type: v1alpha1.AuthenticationScramSHA512}, SecretNamespaces: targets,
 	}}))
 	r.settle()
@@ -65,7 +69,8 @@ func (r *release) settle() {
 		return err
 	}
 	r.Converge(func() error {
-		err := errors.Join(run(r.users.Reconcile, r.users.Namespace), run(r.copies.Reconcile, r.users.Namespace))
+		_, err := r.users.Reconcile(r.t.Context(), reconcile.Request{})
+		err = errors.Join(err, run(r.users.Reconcile, r.users.Namespace), run(r.copies.Reconcile, r.users.Namespace))
 		for _, namespace := range r.copies.Allowed {
 			err = errors.Join(err, run(r.copies.Prune, namespace))
 		}
@@ -133,6 +138,21 @@ func TestCopiesFollowTheUser(t *testing.T) {
 		r.remove(r.ada())
 		r.expectNone("shop")
 	})
+}
+
+func TestCopiesOutliveTheCRD(t *testing.T) {
+	r := install(t, operatortest.New(t), "kafka", "shop")
+	ada, version := r.ada(), r.secret("shop").ResourceVersion
+	r.crdGone = true
+	r.remove(ada)
+	r.crdGone = false
+	ada.UID, ada.ResourceVersion = "second", ""
+	must.Succeed(t, r.Admin.Create(t.Context(), ada))
+	r.settle()
+	r.expect("Copied", "shop")
+	if r.secret("shop").ResourceVersion != version {
+		t.Error("the copy was changed")
+	}
 }
 
 func TestOneNamespaceDoesNotStopTheOthers(t *testing.T) {

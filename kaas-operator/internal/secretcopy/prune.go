@@ -49,8 +49,11 @@ func (r *Reconciler) pruneCopy(ctx context.Context, secret *corev1.Secret) error
 
 func (r *Reconciler) isWanted(ctx context.Context, from client.Reader, owner client.ObjectKey, secret *corev1.Secret) (bool, error) {
 	user := &v1alpha1.KafkaUser{}
-	if err := from.Get(ctx, owner, user); err != nil || !user.DeletionTimestamp.IsZero() {
-		return false, client.IgnoreNotFound(err)
+	switch err := from.Get(ctx, owner, user); {
+	case apierrors.IsNotFound(err) || !user.DeletionTimestamp.IsZero():
+		return r.hasOriginal(ctx, from, owner, secret)
+	case err != nil:
+		return false, err
 	}
 	if v1alpha1.IsPaused(user) {
 		return true, nil
@@ -63,4 +66,11 @@ func (r *Reconciler) isWanted(ctx context.Context, from client.Reader, owner cli
 		err = nil
 	}
 	return source != nil && source.Name == secret.Name && slices.Contains(user.Spec.SecretNamespaces, secret.Namespace), err
+}
+
+// hasOriginal decides for a user that is gone. Its Secret stays only if it went with the CRD.
+func (r *Reconciler) hasOriginal(ctx context.Context, from client.Reader, owner client.ObjectKey, secret *corev1.Secret) (bool, error) {
+	original := &corev1.Secret{}
+	err := from.Get(ctx, client.ObjectKey{Namespace: owner.Namespace, Name: secret.Name}, original)
+	return owned.IsManaged(original) && owned.OwnerName(original) == owner.Name, client.IgnoreNotFound(err)
 }

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/owned"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/traced"
 )
 
@@ -36,18 +37,29 @@ func (r *Reconciler) AddTo(m manager.Manager) error {
 		}
 	}
 	return errors.Join(
-		newController(m, "secret-copies").For(&v1alpha1.KafkaUser{}).Owns(&corev1.Secret{}).
+		newController(m, "secret-copies").For(&v1alpha1.KafkaUser{}).
+			Watches(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(ownerOf)).
 			Complete(traced.Reconciler("secret-copies", r)),
 		newController(m, "secret-pruning").
 			WatchesRawSource(source.Func(func(_ context.Context, q queue) error {
 				pruneAll(q)
 				return nil
 			})).
+			Watches(&corev1.Secret{}, handler.Funcs{
+				DeleteFunc: func(_ context.Context, _ event.DeleteEvent, q queue) { pruneAll(q) },
+			}).
 			Watches(&v1alpha1.KafkaUser{}, handler.Funcs{
 				UpdateFunc: func(_ context.Context, _ event.UpdateEvent, q queue) { pruneAll(q) },
 				DeleteFunc: func(_ context.Context, _ event.DeleteEvent, q queue) { pruneAll(q) },
 			}).Complete(traced.Reconciler("secret-pruning", reconcile.Func(r.Prune))),
 	)
+}
+
+func ownerOf(_ context.Context, secret client.Object) []reconcile.Request {
+	if !owned.IsManaged(secret) {
+		return nil
+	}
+	return []reconcile.Request{{NamespacedName: client.ObjectKey{Namespace: secret.GetNamespace(), Name: owned.OwnerName(secret)}}}
 }
 
 func newController(m manager.Manager, name string) *builder.Builder {

@@ -13,6 +13,8 @@
 // A user with ACLs gets its first Secret only when the brokers have approved it, which they do not
 // without an authorizer. A Secret with a certificate is deleted then (enforcement.go).
 //
+// The Secret is deleted after its user, but outlives the CRD (binding.go, deletion.go).
+//
 // Each team has a Reconciler of its own (teams.go). A team can write its Secrets and statuses, so only
 // the name and the spec of a KafkaUser decide what is issued and shared.
 package user

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
@@ -192,19 +193,6 @@ func TestFormerLeaderDoesNotRotateBack(t *testing.T) {
 	}
 }
 
-func TestRestoredSecretKeepsItsPassword(t *testing.T) {
-	n := newNamespace(t, operatortest.New(t))
-	n.create(authentication{Type: sha512})
-	restored, old := n.secret("ada"), n.password()
-	restored.OwnerReferences = nil
-	must.Succeed(n.t, n.Admin.Update(t.Context(), restored))
-	must.Succeed(n.t, n.Admin.Delete(t.Context(), n.ada()))
-	n.create(authentication{Type: sha512})
-	if n.password() != old || n.secret("ada").OwnerReferences[0].UID != n.ada().UID {
-		t.Errorf("the Secret was not adopted: %s", n.condition())
-	}
-}
-
 func TestVerifierFromTheSpec(t *testing.T) {
 	n := newNamespace(t, operatortest.New(t))
 	v, err := scram.NewVerifier(auth.ScramSHA512, "pencil", 5000)
@@ -251,7 +239,9 @@ func TestVerifiersSpillIntoFurtherSecrets(t *testing.T) {
 	name := func(i int) string { return fmt.Sprintf("%0200d", i) }
 	for i := range others {
 		other := n.secret("ada")
-		other.Name, other.OwnerReferences[0].Name, other.ResourceVersion = name(i), name(i), ""
+		other.Name, other.ResourceVersion = name(i), ""
+		other.Annotations["kaas.rs/owner"] = "KafkaUser/" + name(i)
+		must.Succeed(n.t, n.Admin.Create(t.Context(), &v1alpha1.KafkaUser{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: name(i), UID: n.ada().UID}}))
 		must.Succeed(n.t, n.Admin.Create(t.Context(), other))
 	}
 	n.settle()

@@ -57,7 +57,10 @@ type Reconciler struct {
 	Teams *teams.Teams
 	// Pruning finds the fields that an older CRD drops. May be nil.
 	Pruning *pruning.Detector
+	// CRDStays reports whether the CRD of KafkaUser outlives the deletions that were seen before the call.
+	CRDStays func(context.Context) (bool, error)
 
+	queue     queue          // of this namespace's controller; set before its first pass
 	members   []*Reconciler  // the teams' reconcilers; set only in the brokers' namespace
 	home      *Reconciler    // the reconciler of the brokers' namespace; set only for a team
 	verifiers *teamVerifiers // nil in the brokers' namespace
@@ -83,8 +86,12 @@ func problemf(reason, format string, arguments ...any) error {
 }
 
 // Reconcile brings one user's Secret and status up to date. A problem leaves the credentials as
-// they are, so a mistake in a manifest does not lock the user out.
+// they are, so a mistake in a manifest does not lock the user out. A request without a name checks
+// the deletions of all users.
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+	if request.Name == "" {
+		return requeueAt(time.Now().Add(deletionRecheck), r.checkDeletions(ctx))
+	}
 	result, err := r.reconcileUser(ctx, request)
 	if r.verifiers != nil { // also for a user that is paused, has a problem, or is gone
 		if sharing := r.shareVerifier(ctx, request.NamespacedName); sharing != nil {
@@ -97,7 +104,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 func (r *Reconciler) reconcileUser(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	user := &v1alpha1.KafkaUser{}
 	if err := r.Client.Get(ctx, request.NamespacedName, user); err != nil || !user.DeletionTimestamp.IsZero() {
-		return reconcile.Result{}, client.IgnoreNotFound(err) // Kubernetes collects the Secret
+		r.requestDeletionCheck()
+		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	if v1alpha1.IsPaused(user) {
 		return reconcile.Result{}, nil // the brokers show that in the status

@@ -35,15 +35,17 @@ func (r *Reconciler) writeSecret(
 	if r.isReserved(secret.Name) {
 		return problemf(reasonInvalid, "kaas needs the name %s for a Secret of its own; rename the user", secret.Name)
 	}
-	err := r.Apply(ctx, user, secret, func() (err error) {
-		before := secret.Data
+	err := r.ApplyUnreferenced(ctx, user, secret, func() (err error) {
 		if isOfPredecessor(secret, user) {
-			secret.Data = nil
+			r.requestDeletionCheck()
+			return owned.ErrStale
 		}
+		before := secret.Data
 		request := user.Annotations[v1alpha1.AnnotationRotate]
 		rotate := request != "" && request != secret.Annotations[v1alpha1.AnnotationRotate]
 		template := user.Spec.Template.Secret.Metadata
 		owned.SetMetadata(secret, template.Labels, template.Annotations)
+		bind(secret, user.UID)
 		if request != "" {
 			metav1.SetMetaDataAnnotation(&secret.ObjectMeta, v1alpha1.AnnotationRotate, request)
 		}
@@ -61,13 +63,6 @@ func (r *Reconciler) writeSecret(
 		return problemf(reasonInvalid, "%v", err)
 	}
 	return err
-}
-
-// isOfPredecessor reports whether a Secret belongs to a deleted user of the same name, and
-// Kubernetes has not collected it yet.
-func isOfPredecessor(secret *corev1.Secret, user *v1alpha1.KafkaUser) bool {
-	owner := metav1.GetControllerOf(secret)
-	return owner != nil && owner.UID != user.UID
 }
 
 // checkCurrent comes before each change of existing credentials. The caches of Secrets and of users

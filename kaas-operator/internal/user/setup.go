@@ -58,7 +58,7 @@ func (r *Reconciler) AddTo(ctx context.Context, m manager.Manager) error {
 	allUsers := func(ctx context.Context, _ client.Object) []reconcile.Request { return r.requests(ctx) }
 	return errors.Join(
 		m.GetFieldIndexer().IndexField(ctx, &v1alpha1.KafkaUser{}, secretsIndex, r.secretsOf),
-		builder.ControllerManagedBy(m).For(&v1alpha1.KafkaUser{}).
+		builder.ControllerManagedBy(m).For(&v1alpha1.KafkaUser{}).WatchesRawSource(r.deletionChecks()).
 			Watches(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(usersOfSecret)).
 			Watches(&v1alpha1.KafkaCluster{}, handler.EnqueueRequestsFromMapFunc(allUsers)).
 			WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: retries()}).Complete(traced.Reconciler("kafkauser", r)),

@@ -1,6 +1,7 @@
 package user_test
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
@@ -39,15 +40,18 @@ type namespace struct {
 
 	brokers     auth.Credential // what they check passwords against
 	brokersDown bool
+	crdGone     bool
 	invariant   func()        // is called after each step of the operator or the brokers
 	requeue     time.Duration // what the last pass asked for
 }
 
 func newNamespace(t *testing.T, api *operatortest.API) *namespace {
-	return &namespace{API: api, t: t, invariant: func() {}, reconciler: &user.Reconciler{
+	n := &namespace{API: api, t: t, invariant: func() {}, reconciler: &user.Reconciler{
 		Writer: owned.Writer{Client: api.Client, Cluster: "kaas"}, Uncached: api.Client,
 		Reporter: condition.Reporter{Client: api.Client, Events: api}, Namespace: "kafka", Overlap: overlap,
 	}}
+	n.reconciler.CRDStays = func(context.Context) (bool, error) { return !n.crdGone, nil }
+	return n
 }
 
 func named(name string) metav1.ObjectMeta { return metav1.ObjectMeta{Namespace: "kafka", Name: name} }
@@ -59,11 +63,12 @@ func (n *namespace) settle() {
 		request := reconcile.Request{NamespacedName: client.ObjectKey{Namespace: "kafka", Name: "ada"}}
 		n.runBrokers()
 		n.invariant()
+		_, deleting := n.reconciler.Reconcile(n.t.Context(), reconcile.Request{})
 		result, err := n.reconciler.Reconcile(n.t.Context(), request)
 		n.requeue = result.RequeueAfter
 		_, sharing := n.reconciler.ReconcileVerifiers(n.t.Context(), request)
 		n.invariant()
-		return errors.Join(err, sharing)
+		return errors.Join(deleting, err, sharing)
 	})
 }
 

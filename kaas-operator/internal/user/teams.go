@@ -113,6 +113,7 @@ func (r *Reconciler) teamSources(own, home cache.Cache) []source.Source {
 		return before.Generation != now.Generation || !reflect.DeepEqual(before.Status.Listeners, now.Status.Listeners)
 	}}
 	return []source.Source{
+		r.deletionChecks(),
 		source.Kind[client.Object](own, &v1alpha1.KafkaUser{}, &handler.EnqueueRequestForObject{}),
 		source.Kind[client.Object](own, secret, handler.EnqueueRequestsFromMapFunc(usersOfSecret)),
 		source.Kind[client.Object](home, &corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(usersOfCA)),

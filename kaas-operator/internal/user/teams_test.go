@@ -101,7 +101,7 @@ func TestTeamGetsNoCredentialsOfAnother(t *testing.T) {
 			forged := w.secretIn("shop", "shop.own")
 			forged.Namespace, forged.Name, forged.ResourceVersion = c.namespace, c.user, ""
 			forged.Annotations["kaas.rs/owner"] = "KafkaUser/" + c.user
-			forged.OwnerReferences[0].Name, forged.OwnerReferences[0].UID = c.user, types.UID(c.namespace+c.user)
+			forged.Annotations["kaas.rs/bound-to"] = c.namespace + c.user + "/"
 			must.Succeed(w.t, w.Admin.Create(t.Context(), forged))
 			w.reconcile(c.namespace, c.user)
 			if says := w.apply(c.namespace, c.user, c.spec); !strings.Contains(says, c.says) {

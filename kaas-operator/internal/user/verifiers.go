@@ -9,7 +9,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
@@ -67,8 +66,8 @@ func (r *Reconciler) collect(secrets []corev1.Secret) (secretData, error) {
 		maps.Copy(entries, r.verifiersOf(team, secrets))
 	}
 	for i := range secrets {
-		user, state := metav1.GetControllerOf(&secrets[i]), readState(secrets[i].Data)
-		if user == nil || secrets[i].Name != r.secretName(user.Name) || state.Credential.Revision == "" || !r.Teams.Owns(r.Namespace, user.Name) {
+		user, state := r.userOf(&secrets[i]), readState(secrets[i].Data)
+		if boundUser(&secrets[i]) == "" || secrets[i].Name != r.secretName(user.Name) || state.Credential.Revision == "" || !r.Teams.Owns(r.Namespace, user.Name) {
 			continue
 		}
 		entry, err := json.Marshal(state.Credential)
