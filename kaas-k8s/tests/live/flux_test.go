@@ -8,6 +8,18 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
+// render returns the chart's objects without a look at the cluster.
+func (n *namespace) render(values ...string) string {
+	n.t.Helper()
+	manifests, err := run("", "helm", "template", "kaas", os.Getenv("KAAS_LIVE_CHART"), "--namespace", n.name, "--skip-tests",
+		"--set-string", imageValues(os.Getenv("KAAS_LIVE_IMAGE")),
+		"--set", strings.Join(append(values, smallRequests, noSettling, trustAll, "broker.minReadySeconds=0"), ","))
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	return manifests
+}
+
 // TestFlux gives the rendered chart to the library with which a Kustomization applies and prunes.
 func TestFlux(t *testing.T) {
 	testtier.Nightly(t)
@@ -16,13 +28,7 @@ func TestFlux(t *testing.T) {
 	n := newNamespace(t, "flux")
 	flux := func(action string, values ...string) {
 		t.Helper()
-		manifests, err := run("", "helm", "template", "kaas", os.Getenv("KAAS_LIVE_CHART"), "--namespace", n.name, "--skip-tests",
-			"--set-string", imageValues(os.Getenv("KAAS_LIVE_IMAGE")),
-			"--set", strings.Join(append(values, smallRequests, noSettling, trustAll, "broker.minReadySeconds=0"), ","))
-		if err == nil {
-			_, err = run(manifests, program, os.Getenv("KUBECONFIG"), n.name, action)
-		}
-		if err != nil {
+		if _, err := run(n.render(values...), program, os.Getenv("KUBECONFIG"), n.name, action); err != nil {
 			t.Fatal(err)
 		}
 	}

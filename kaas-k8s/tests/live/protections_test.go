@@ -201,3 +201,41 @@ func TestMalformedRepositoryURL(t *testing.T) {
 		}
 	}
 }
+
+// TestVanishedValuesInARender applies the output of helm template, as Argo CD does. The chart cannot
+// see the previous values then, so the broker has to refuse.
+func TestVanishedValuesInARender(t *testing.T) {
+	testtier.Nightly(t)
+	inParallel(t)
+	n := newNamespace(t, "rendered")
+	const (
+		listener = "listeners[0].name=apps,listeners[0].port=9093,listeners[0].tls=true,listeners[0].authentication.type=tls"
+		clientCA = "listeners[0].authentication.clientCa.secretName="
+		rules    = "auth.sslPrincipalMappingRules="
+		ownCA    = clientCA + "kaas-cluster-ca-cert"
+		ownRules = rules + "RULE:^CN=(.*)$/$1/"
+	)
+	sync := func(values ...string) {
+		t.Helper()
+		n.apply(n.render(append(values, listener, "users.allowUnenforcedACLs=false")...))
+		n.kubectl("delete", "pod", "kaas-0", "--ignore-not-found") // to skip its backoff
+	}
+	refuses := func(key string) {
+		t.Helper()
+		n.eventually("the broker names "+key, func() bool {
+			log, _ := n.tryKubectl("logs", "kaas-0")
+			return strings.Contains(log, "has lost "+key)
+		})
+	}
+	n.applyCRDs(os.Getenv("KAAS_LIVE_CHART"))
+	sync(ownCA, ownRules)
+	n.allReady(1)
+	sync(ownRules)
+	refuses("kaas.ssl.client.ca.file")
+	sync(ownCA)
+	refuses("ssl.principal.mapping.rules")
+	sync(clientCA+"kaas-clients-ca-cert", rules+"DEFAULT")
+	n.allReady(1)
+	sync()
+	n.allReady(1)
+}

@@ -13,6 +13,7 @@ and with these further fields:
   login, protocol                    see kaas.login and kaas.protocol
   secret, certificate, key, trusted  with TLS: see kaas.certificate
   clientCa                           with the login tls: {secretName, certificate, trustOperatorCa}
+  ownClientCa                        with the login tls: whether that is another CA than the operator's
   readdressed                        whether the operator says what brokers advertise
 */}}
 {{- define "kaas.listener" -}}
@@ -34,6 +35,7 @@ and with these further fields:
 {{- if eq $l.login "tls" -}}
 {{- $operators := dict "secretName" (printf "%s-clients-ca-cert" (include "kaas.fullname" $root)) "certificate" "ca.crt" -}}
 {{- $_ := set $l "clientCa" (merge dict (default dict $l.authentication.clientCa) $operators) -}}
+{{- $_ := set $l "ownClientCa" (ne $l.clientCa.secretName $operators.secretName) -}}
 {{- end -}}
 {{- with $l.configuration.advertisedPortTemplate }}{{ $_ := set $l.configuration "advertisedPortTemplate" (toString .) }}{{ end -}}
 {{- $overrides := pick $l.configuration "advertisedHostTemplate" "advertisedPortTemplate" "brokers" -}}

@@ -47,7 +47,10 @@ trusted: {{ or $own $config.issuerRef | empty | ternary "ca.crt" $certificate | 
 {{- end -}}
 {{- if .clientCa -}}
 {{- $_ := set $settings "ssl.client.auth" "required" -}}
-{{- $_ := set $settings "kaas.ssl.client.ca.file" (printf "/client-ca/%s%s" .name (empty .clientCa.trustOperatorCa | ternary "/ca.crt" "")) -}}
+{{- /* The two keys have one effect. But brokers store that they have the first, and so notice a vanished clientCa. */ -}}
+{{- if .authentication.clientCa }}{{ $_ := set $settings "kaas.ssl.client.ca.file" "" }}{{ end -}}
+{{- $key := ternary "kaas.ssl.client.ca.file" "ssl.truststore.location" .ownClientCa -}}
+{{- $_ := set $settings $key (printf "/client-ca/%s%s" .name (empty .clientCa.trustOperatorCa | ternary "/ca.crt" "")) -}}
 {{- end -}}
 {{- with .configuration.maxConnections }}{{ $_ := set $settings "max.connections" . }}{{ end -}}
 {{- with .configuration.maxConnectionCreationRate }}{{ $_ := set $settings "max.connection.creation.rate" . }}{{ end -}}
@@ -120,6 +123,12 @@ kaas.sasl.oauthbearer.jwks.ca.files: {{ join ";" $files | quote }}
 {{- range $listener := (include "kaas.listeners" . | fromYaml).listeners -}}
 {{- range $key, $value := include "kaas.listenerSettings" . | fromYaml -}}
 {{- $_ := set $settings (printf "listener.name.%s.%s" $listener.name $key) $value -}}
+{{- end -}}
+{{- /* A field that gives a setting up must reach the brokers, which refuse one that merely vanishes. */ -}}
+{{- range $key, $setting := include "kaas.principalKeys" .login | fromYaml -}}
+{{- $own := printf "listener.name.%s.%s" $listener.name $key -}}
+{{- $stated := and .field (not (include "kaas.lacks" (list $listener.authentication .field))) -}}
+{{- if and $stated (not (hasKey $settings $own)) (not (hasKey $.Values.broker.config $key)) }}{{ $_ := set $settings $own .default }}{{ end -}}
 {{- end -}}
 {{- if and (eq .login "oauth") (eq .authentication.checkAudience false) (not (include "kaas.configuredAudience" (list $ .))) -}}
 {{- $_ := set $settings (printf "listener.name.%s.kaas.sasl.oauthbearer.any.audience" .name) true -}}

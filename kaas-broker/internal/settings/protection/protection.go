@@ -1,6 +1,7 @@
 package protection
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -39,6 +40,7 @@ func Of(c *config.Config) policy.Protections {
 		ACLs:           c.Authorization.Enabled,
 		TLS:            byListener(listeners, func(l config.Listener) bool { return l.TLS != nil }),
 		Authentication: byListener(listeners, authenticates),
+		Principals:     principalSettings(c),
 		Retention:      updateRetention(nil, c.Values),
 	}
 }
@@ -68,7 +70,7 @@ func byListener(listeners []config.Listener, isProtected func(config.Listener) b
 func Admit(c *config.Config, stored policy.Protections) (*config.Config, []declare.Problem, error) {
 	own := Of(c)
 	if isExposed(c) {
-		if err := checkAccess(stored, own, c.RemoveProtections); err != nil {
+		if err := checkAccess(stored, own, c); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -76,7 +78,8 @@ func Admit(c *config.Config, stored policy.Protections) (*config.Config, []decla
 	return c.WithRetention(kept), append(retentionWarnings(kept), removalWarnings(own, c.RemoveProtections)...), nil
 }
 
-func checkAccess(stored, own policy.Protections, removed []string) error {
+func checkAccess(stored, own policy.Protections, c *config.Config) error {
+	removed := c.RemoveProtections
 	var names, lacks []string
 	note := func(name, lack string) {
 		if lack != "" && !slices.Contains(removed, name) {
@@ -85,7 +88,7 @@ func checkAccess(stored, own policy.Protections, removed []string) error {
 		}
 	}
 	note(tls, lackOf("TLS", stored.TLS, own.TLS))
-	note(authentication, lackOf("authentication", stored.Authentication, own.Authentication))
+	note(authentication, cmp.Or(lackOf("authentication", stored.Authentication, own.Authentication), lackOfPrincipals(stored.Principals, c)))
 	if stored.ACLs && !own.ACLs {
 		note(acls, "ACLs are not enforced")
 	}
@@ -148,6 +151,7 @@ func Update(stored policy.Protections, c *config.Config, others []policy.Protect
 		ACLs:           stored.ACLs,
 		TLS:            listeners(tls, func(p policy.Protections) map[string]bool { return p.TLS }),
 		Authentication: listeners(authentication, func(p policy.Protections) map[string]bool { return p.Authentication }),
+		Principals:     updatePrincipals(stored.Principals, c, others),
 		Retention:      updateRetention(stored.Retention, c.Values),
 	}
 	switch {

@@ -47,6 +47,13 @@ func storedAfter(t *testing.T, history ...string) (stored policy.Protections) {
 
 func TestOnlyAnExplicitValueRemovesAProtection(t *testing.T) {
 	const three = "listeners=A://:1,B://:2,C://:3 listener.security.protocol.map=A:PLAINTEXT,B:SASL_SSL,C:"
+	const (
+		operators = "listeners=SSL://:9095 ssl.client.auth=required listener.name.ssl.ssl.truststore.location=operator.crt"
+		rules     = " ssl.principal.mapping.rules=RULE:^CN=(.*),OU=apps$/$1/"
+		tokens    = secured + " sasl.enabled.mechanisms=OAUTHBEARER sasl.oauthbearer.expected.issuer=https://id.example.com " +
+			"sasl.oauthbearer.jwks.endpoint.url=https://id.example.com/keys"
+		own = " listener.name.sasl_ssl."
+	)
 	for _, c := range []struct {
 		name    string
 		history []string
@@ -66,6 +73,20 @@ func TestOnlyAnExplicitValueRemovesAProtection(t *testing.T) {
 		{"after a scratch broker", []string{secured, "listeners=PLAINTEXT://localhost:9092"}, plain, "tls,authentication,acls"},
 		{"secured on loopback", []string{"listeners=SASL_SSL://127.0.0.1:9095"}, plain, "tls,authentication"},
 		{"secured again", []string{secured, plain + remove + "tls,authentication,acls", secured}, plain, "tls,authentication,acls"},
+		{"no mapping rules", []string{mutual + rules}, mutual, "authentication"},
+		{"no mapping rules after a scratch broker", []string{mutual + rules, "listeners=PLAINTEXT://localhost:9092"}, mutual, "authentication"},
+		{"no client CA", []string{mutual}, operators, "authentication"},
+		{"no audience", []string{tokens + " sasl.oauthbearer.expected.audience=kafka"}, tokens, "authentication"},
+		{"no claim", []string{tokens + own + "oauthbearer.sasl.oauthbearer.sub.claim.name=email"}, tokens, "authentication"},
+		{"no prefix", []string{tokens + own + "kaas.sasl.oauthbearer.principal.prefixes=id-"}, tokens, "authentication"},
+		{"no session limit", []string{secured + own + "connections.max.reauth.ms=1000"}, secured, "authentication"},
+		{"default mapping rules", []string{mutual + rules, mutual + " ssl.principal.mapping.rules=DEFAULT"}, mutual, ""},
+		{"mapping rules are given up", []string{mutual + rules, mutual + remove + "authentication"}, mutual, ""},
+		{"empty client CA", []string{mutual, operators + " listener.name.ssl.kaas.ssl.client.ca.file="}, operators, ""},
+		{"any audience", []string{tokens + " sasl.oauthbearer.expected.audience=kafka"}, tokens + own + "kaas.sasl.oauthbearer.any.audience=true", ""},
+		{"empty prefix", []string{tokens + own + "kaas.sasl.oauthbearer.principal.prefixes=id-"}, tokens + own + "kaas.sasl.oauthbearer.principal.prefixes=" +
+			own + "kaas.sasl.oauthbearer.fallback.claim.name=" + own + "kaas.sasl.oauthbearer.fallback.prefix=" + own + "kaas.sasl.oauthbearer.jwks.ca.files=", ""},
+		{"passwords replace certificates", []string{mutual + rules}, "listeners=SSL://:9095 listener.security.protocol.map=SSL:SASL_SSL", ""},
 		{"all are named", []string{secured}, plain + remove + "acls,tls,authentication", ""},
 		{"after a removal", []string{secured, plain + remove + "tls,authentication,acls"}, plain, ""},
 		{"securing in steps", []string{plain, mixed}, secured, ""},
@@ -88,6 +109,7 @@ func TestOnlyAnExplicitValueRemovesAProtection(t *testing.T) {
 func TestMixedBrokersChangeTheRecordOnce(t *testing.T) {
 	for name, c := range map[string]struct{ old, next string }{
 		"securing":           {plain, mixed},
+		"adding rules":       {mutual, mutual + " ssl.principal.mapping.rules=RULE:^CN=(.*)$/$1/"},
 		"closing":            {mixed, secured},
 		"removing":           {secured, plain + remove + "tls,authentication,acls"},
 		"opening a listener": {secured, mixed + remove + "tls,authentication"},

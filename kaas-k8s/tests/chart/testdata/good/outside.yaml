@@ -5,7 +5,7 @@
 # expect KafkaCluster/kaas {{ (index .spec.listeners 0).configuration.advertisedPortTemplate | printf "%q" }} = "8443"
 # expect StatefulSet/kaas {{ range .spec.template.spec.volumes }}{{ with .secret }}{{ .secretName }} {{ end }}{{ end }} = kaas-gateway-issued kaas-nodes-tls kaas-clients-ca-cert own partners
 # expect StatefulSet/kaas {{ range .spec.template.spec.volumes }}{{ with .configMap }}{{ .name }} {{ end }}{{ end }} = kaas-addresses kaas-client
-# expect StatefulSet/kaas {{ index (index .spec.template.spec.containers 0).args 9 }} = --override=listener.name.nodes.max.connections=100
+# expect StatefulSet/kaas {{ index (index .spec.template.spec.containers 0).args 8 }} = --override=listener.name.nodes.max.connections=100
 # expect StatefulSet/kaas {{ range (index .spec.template.spec.containers 0).env }}{{ if eq .name "KAAS_ADDRESSES_FILE" }}{{ .value }}{{ end }}{{ end }} = /addresses/$(POD_NAME)
 # expect ClusterRole/kaas-nodes.kafka {{ .rules }} = [map[apiGroups:[] resources:[nodes] verbs:[get]]]
 # expect Pod/kaas-test {{ index (index .spec.containers 0).args 2 }} = kaas-bootstrap:9092
