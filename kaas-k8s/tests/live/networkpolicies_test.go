@@ -18,7 +18,6 @@ import (
 const policyValues = `
 broker: {replicaCount: 2, minReadySeconds: 1, config: {kaas.address.settle.ms: 0}}
 authorization: {type: simple, superUsers: ["User:ANONYMOUS"]}
-networkPolicy: {trustedNamespaces: ["*"]}
 teams: [{namespace: admitted}, {namespace: refused}]
 listeners:
   - name: plain
@@ -46,10 +45,14 @@ func TestNetworkPolicies(t *testing.T) {
 	admitted, refused := newNamespace(t, "admitted"), newNamespace(t, "refused")
 	n.enforcePolicies(controller)
 	page := n.openResticPage()
-	if err := os.WriteFile(filepath.Join(page.dir, "values.yaml"), []byte(policyValues), 0o600); err != nil {
-		t.Fatal(err)
+	deploy := func(command, networkPolicy string) {
+		values := policyValues + "networkPolicy: " + networkPolicy + "\n"
+		if err := os.WriteFile(filepath.Join(page.dir, "values.yaml"), []byte(values), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		page.enter("helm " + command + " kaas deploy/helm/kaas -n kafka --values values.yaml --wait")
 	}
-	page.enter("helm install kaas deploy/helm/kaas -n kafka --values values.yaml --wait")
+	deploy("install", `{trustedNamespaces: ["*"]}`)
 	n.apply(orders)
 	n.ready("orders")
 	records := n.startLoad(t, "orders")
@@ -62,10 +65,7 @@ func TestNetworkPolicies(t *testing.T) {
 
 	t.Log("with metricsPeers, and in a namespace that denies everything else")
 	n.apply("{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: deny}, spec: {podSelector: {}, policyTypes: [Ingress]}}")
-	if _, err := run(`networkPolicy: {metricsPeers: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: policies-monitoring}}}]}`,
-		"helm", "upgrade", "kaas", os.Getenv("KAAS_LIVE_CHART"), "--namespace", n.name, "--reuse-values", "--values", "-", "--wait"); err != nil {
-		t.Fatal(err)
-	}
+	deploy("upgrade", `{trustedNamespaces: ["*"], metricsPeers: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: policies-monitoring}}}]}`)
 	n.expectReachable(probes, map[*namespace]string{n: "open", standby: "open", monitoring: "health open operator", admitted: "apps open", refused: "open"})
 
 	t.Log("a team's application, helm test, a backup and a mirror work")
