@@ -172,7 +172,7 @@ test_upgrade() {
   start_rig_without_dns_cache
   load_previous
   [[ -n ${KAAS_LIVE_PREVIOUS_CHART:-} ]] || exit 1
-  run_on_rig "upgrade and rollback" -test.run '^Test(UpgradeAndRollback|UpgradeWithProductionValues|TeamsInRollbackAndOutage)$' "$@"
+  run_on_rig "upgrade and rollback" -test.run '^Test(UpgradeAndRollback|UpgradeWith.*|TeamsInRollbackAndOutage)$' "$@"
 }
 
 test_ipv6() {

@@ -142,8 +142,8 @@ func (n *namespace) tryToGetWhatIsBillings(totals credentials) {
 	shop.applyAs("ada", manifests)
 	// The Secret claims to be the operator's for billing.totals, and has the verifier of shop.checkout.
 	shop.applyAs("ada", fmt.Sprintf(`{apiVersion: v1, kind: Secret, data: %s, metadata: {name: billing.totals,
-  labels: {app.kubernetes.io/managed-by: kaas-operator, kaas.rs/cluster: kaas}, annotations: {kaas.rs/owner: KafkaUser/billing.totals},
-  ownerReferences: [{apiVersion: kaas.rs/v1alpha1, kind: KafkaUser, name: billing.totals, uid: %s, controller: true}]}}`,
+  labels: {app.kubernetes.io/managed-by: kaas-operator, kaas.rs/cluster: kaas},
+  annotations: {kaas.rs/owner: KafkaUser/billing.totals, kaas.rs/bound-to: %s/}}}`,
 		shop.get("secret/shop.checkout", "{.data}"), shop.get("kafkauser/billing.totals", "{.metadata.uid}")))
 	for _, a := range attempts {
 		object := strings.ToLower(a.kind) + "/" + a.name
