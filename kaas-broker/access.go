@@ -16,6 +16,7 @@ func (b *Broker) openAccess(context.Context) error {
 	b.limits = usage.NewLimits(b.options.TopicLimit)
 	b.acls, b.settings = access.NewACLs(b.config.Authorization), access.NewSettings(b.config)
 	b.policies.Follow(access.CloseRevoked(b.openedServer)) // before the ACLs
+	b.policies.Follow(access.CloseRevokedCertificates(b.config.Listeners, b.openedServer))
 	b.policies.Follow(b.acls.Apply)
 	b.policies.Follow(b.settings.Apply)
 	b.policies.Follow(b.throttle.Apply)

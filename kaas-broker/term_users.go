@@ -31,3 +31,7 @@ func (t *declaredTerm) IsPrivileged(name, principal string) bool {
 func (t *declaredTerm) CertificatePrincipals(subject string) []string {
 	return t.users.CertificatePrincipals(subject)
 }
+
+func (t *declaredTerm) SetCertificateRevoked(ctx context.Context, name, subject string, revoked bool) error {
+	return t.users.SetCertificateRevoked(ctx, name, subject, revoked)
+}

@@ -115,6 +115,9 @@ type Users interface {
 	// CertificatePrincipals returns the principals that this broker's listeners map a certificate's
 	// subject to, such as CN=ada.
 	CertificatePrincipals(subject string) []string
+	// SetCertificateRevoked makes the brokers refuse the client certificates of a subject and close their
+	// connections, or accept them again. name is the declaration that they were issued for.
+	SetCertificateRevoked(ctx context.Context, name, subject string, revoked bool) error
 }
 
 // Mirrors is the part of a Term that manages mirrors.

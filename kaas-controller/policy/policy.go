@@ -35,6 +35,9 @@ type Policy struct {
 	// Declared are the last applied declarations of users, groups and the wildcard principal, by
 	// the name of the declaring object.
 	Declared map[string]Declaration `json:"declared,omitempty"`
+	// RevokedCertificates are the subjects of the client certificates that brokers refuse, sorted.
+	// Earlier releases drop them.
+	RevokedCertificates []string `json:"revokedCertificates,omitempty"`
 	// Protections are what a starting broker must not lack.
 	Protections Protections `json:"protections,omitzero"`
 }
@@ -62,6 +65,7 @@ func (p *Policy) Clone() *Policy {
 	clone.Mirrors = cloneMirrors(p.Mirrors)
 	clone.Rules = slices.Clone(p.Rules)
 	clone.Quotas = slices.Clone(p.Quotas)
+	clone.RevokedCertificates = append([]string(nil), p.RevokedCertificates...) // nil if empty, as after Decode
 	clone.Declared = make(map[string]Declaration, len(p.Declared))
 	maps.Copy(clone.Declared, p.Declared)
 	return &clone

@@ -10,7 +10,7 @@ import (
 )
 
 // revokes reports whether p takes away access that former gives: an ACL that allows or a password
-// is gone or replaced, or an ACL that denies is new.
+// is gone or replaced, an ACL that denies is new, or a certificate is revoked.
 func (p *Policy) revokes(former *Policy) bool {
 	for user, verifiers := range former.Users {
 		for mechanism, verifier := range verifiers {
@@ -18,6 +18,9 @@ func (p *Policy) revokes(former *Policy) bool {
 				return true
 			}
 		}
+	}
+	if len(p.CertificatesRevokedSince(former)) > 0 {
+		return true
 	}
 	return lacksAny(p.Rules, former.Rules, auth.Allow) || lacksAny(former.Rules, p.Rules, auth.Deny)
 }

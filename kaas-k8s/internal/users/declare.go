@@ -30,11 +30,17 @@ func (r *reconciler) declare(ctx context.Context, o *v1alpha1.KafkaUser) error {
 		return r.show(ctx, o, became)
 	}
 	dropped := cmp.Or(verdict.Message, r.dropClusterACLs(spec))
+	if err := r.revokeCertificate(ctx, o.Name, spec); err != nil {
+		return err
+	}
 	// ACLs and quotas do not wait for the password.
 	password, passwordErr := r.newPassword(ctx, o)
 	principal, err := r.declareSpec(ctx, spec, declare.DeclaredUser{
 		Name: o.Name, UID: string(o.UID), Password: password, RevokePassword: isRevoked(o) || r.withholds(spec),
 	})
+	if err == nil {
+		err = r.acceptCertificate(ctx, o.Name, spec)
+	}
 	if err == nil && r.lacksPassword(o) {
 		err = cmp.Or(passwordErr, errNoCredential)
 	}
@@ -92,6 +98,9 @@ func (r *reconciler) keepFormer(ctx context.Context, o *v1alpha1.KafkaUser, pass
 	var spec v1alpha1.KafkaUserSpec
 	if err := json.Unmarshal(former.Spec, &spec); err != nil {
 		return fmt.Errorf("read the former spec: %w", err)
+	}
+	if err := r.revokeCertificate(ctx, o.Name, &spec); err != nil {
+		return err
 	}
 	if r.withholds(&spec) {
 		password, revokePassword = nil, true

@@ -16,6 +16,9 @@
 // namespace are lost: ACLs stay, and the resource is written again, so that an administrator can
 // delete it.
 //
+// The brokers refuse the operator's certificates for a revoked user, by their subject, until a user of
+// that name accepts them again (certificates.go).
+//
 // The Controller revokes without any write to the API server. It audits the access in force every
 // 10 s, and reports access that should have ended.
 //

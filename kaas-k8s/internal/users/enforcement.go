@@ -18,8 +18,8 @@ func (r *reconciler) lacksEnforcement(o *v1alpha1.KafkaUser) bool {
 }
 
 // withholds reports whether the operator's credentials for a user must not work, because they would
-// allow everything. The cluster then has no password for it, and takes that of its Secret again once
-// ACLs are enforced.
+// allow everything. The cluster then has no password for it and refuses its certificate, until ACLs
+// are enforced.
 func (r *reconciler) withholds(spec *v1alpha1.KafkaUserSpec) bool {
 	issued := r.options.Operator && spec.Authentication.NeedsOperator() && spec.Authentication.CertificateRef == nil
 	return issued && spec.Authorization != nil && !r.term.EnforcesACLs() && !r.options.AllowUnenforced
@@ -33,7 +33,7 @@ func (r *reconciler) unenforced(o *v1alpha1.KafkaUser, principal string) outcome
 	case o.Spec.Authentication.HasPassword():
 		effect = "this user has no valid password"
 	default:
-		effect = "this user has no Secret. A certificate that was issued earlier allows everything until it expires"
+		effect = "this user has no valid certificate"
 	}
 	return outcome{
 		ready: metav1.ConditionFalse, reason: v1alpha1.ReasonACLsNotEnforced, principal: principal,

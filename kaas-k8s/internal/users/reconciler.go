@@ -108,6 +108,9 @@ func (r *reconciler) undeclare(ctx context.Context, name string) error {
 	if !known {
 		return nil
 	}
+	if err := r.revokeCertificate(ctx, name, nil); err != nil {
+		return err
+	}
 	if err := r.term.UndeclareUser(ctx, name); err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ func (r *reconciler) forbiddenPrincipal(name string, spec *v1alpha1.KafkaUserSpe
 	principals := []string{cmp.Or(spec.Principal, byDefault)}
 	// An issued certificate has the resource's name, whatever spec.principal says.
 	if spec.Authentication != nil && spec.Authentication.Type == v1alpha1.AuthenticationTLS {
-		principals = append(principals, term.CertificatePrincipals("CN="+name)...)
+		principals = append(principals, term.CertificatePrincipals(certificateSubject(name))...)
 	}
 	for _, principal := range principals {
 		if term.IsPrivileged(name, principal) {

@@ -63,7 +63,7 @@ func TestDayTwo(t *testing.T) {
 
 	t.Run("a user deleted while no broker ran is revoked", func(t *testing.T) {
 		n := n.in(t)
-		n.eventually("the old certificate is denied", func() bool { return isDenial(ada.tryProduce("ada")) })
+		n.eventually("the old certificate is denied", func() bool { return n.refusesCertificate(ada, "ada") })
 		if n.get("kafkauser/ada", "{.metadata.name}") != "" {
 			t.Error("the KafkaUser is back")
 		}

@@ -1,14 +1,11 @@
 package live
 
 import (
-	"errors"
 	"fmt"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
@@ -59,7 +56,7 @@ func TestRevocations(t *testing.T) {
 	began := time.Now()
 	n.kubectl("delete", "kafkauser/ada", "kafkauser/cy", "secret/bob")
 	n.eventually("the deleted users are revoked", func() bool {
-		return secrets["ada"].isRefused() && errors.Is(secrets["cy"].tryProduce("cy"), kerr.TopicAuthorizationFailed)
+		return secrets["ada"].isRefused() && n.refusesCertificate(secrets["cy"], "cy")
 	})
 	t.Logf("deleted users were revoked after %s", time.Since(began))
 	n.eventually("the password of the deleted Secret is refused", secrets["bob"].isRefused)

@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -47,6 +48,8 @@ type cluster struct {
 	readOnly atomic.Bool
 	// unenforced tells the Controller that the broker has no authorizer.
 	unenforced atomic.Bool
+	// revoked has the subjects whose certificates the Controller has revoked.
+	revoked sync.Map
 	// pause ends the Controller; another one begins, as a new term does, when resume is called.
 	pause func() (resume func())
 }
@@ -82,7 +85,7 @@ func inCluster(t *testing.T, test func(c *cluster), with ...func(*users.Options)
 		b, err := broker.Open(t.Context(), broker.Options{
 			Config: loaded, Listen: network.Host("10.0.0.1").Listen,
 			Elected: func(ctx context.Context, term declare.Term) {
-				followInTurns(ctx, &o, switchableTerm{term, &c.unenforced}, pauses, resumes)
+				followInTurns(ctx, &o, switchableTerm{term, &c.unenforced, &c.revoked}, pauses, resumes)
 			},
 			WrapFS: func(inner vfs.FS) vfs.FS {
 				return faultfs.NewFault(inner, func(op vfs.Op) error {
@@ -121,9 +124,15 @@ type switchableTerm struct {
 	declare.Term
 
 	unenforced *atomic.Bool
+	revoked    *sync.Map
 }
 
 func (t switchableTerm) EnforcesACLs() bool { return !t.unenforced.Load() }
+
+func (t switchableTerm) SetCertificateRevoked(ctx context.Context, name, subject string, revoked bool) error {
+	t.revoked.Store(subject, revoked)
+	return t.Term.SetCertificateRevoked(ctx, name, subject, revoked)
+}
 
 func followInTurns(ctx context.Context, o *users.Options, term declare.Term, pauses, resumes <-chan struct{}) {
 	for ctx.Err() == nil {

@@ -9,7 +9,7 @@ import (
 const reasonWaitingForBrokers = "WaitingForBrokers"
 
 // awaitsApproval reports whether a user must not get a certificate yet. A certificate works without
-// the brokers' consent and cannot be revoked, and only the brokers know whether its subject is a
+// the brokers' consent, and only the brokers know whether its subject is a
 // super user. They approve a spec by giving it a username.
 func (r *Reconciler) awaitsApproval(user *v1alpha1.KafkaUser) bool {
 	return r.Restricted && !isApproved(user)
