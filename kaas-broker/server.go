@@ -42,6 +42,7 @@ func (b *Broker) openServer(context.Context) (err error) {
 	for _, l := range b.config.Listeners {
 		served := listeners.Config(l)
 		served.Mechanisms, served.FailureDelay = b.authentication.Mechanisms(l.Name), b.config.Network.FailedAuthenticationDelay
+		served.Principal = b.policies.CertificatePrincipal(l)
 		served.Open = b.sockets.HandOver(l.Name)
 		c.Listeners = append(c.Listeners, served)
 	}

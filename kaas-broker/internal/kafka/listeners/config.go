@@ -6,7 +6,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
-// Config converts the configuration of a listener. The caller adds its socket and SASL mechanisms.
+// Config converts the configuration of a listener. The caller adds its socket and its authentication.
 func Config(l config.Listener) protocol.Listener {
 	p := protocol.Listener{
 		Name:           l.Name,
@@ -25,9 +25,6 @@ func Config(l config.Listener) protocol.Listener {
 			CipherSuites: l.TLS.CipherSuites,
 			Decoder:      keystore.Settings(l.TLS.Stores),
 		}
-	}
-	if l.Names != nil {
-		p.Principal = l.Names.Principal
 	}
 	if l.SASL != nil {
 		p.MaxSession = l.SASL.MaxSession
