@@ -38,7 +38,7 @@ func runDrill(t *testing.T, program string, c *harness.Cluster, faults ...func(v
 			var fault, id int
 			_, err := fmt.Sscan(string(text), &fault, &id)
 			must.Succeed(t, err)
-			faults[fault](c.Brokers[id-1])
+			faults[fault](c.Brokers[max(id-1, 0)]) // the only broker of Apache Kafka is 0
 			must.Succeed(t, os.Remove(request))
 		}
 	}

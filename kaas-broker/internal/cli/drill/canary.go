@@ -44,7 +44,7 @@ func Watch(ctx context.Context, o Options, meters metric.MeterProvider) Report {
 			_ = retry.Sleep(ctx, checkInterval)
 		}
 	}
-	c.report.conclude(err)
+	c.report.conclude(unlessInterrupted(ctx, err))
 	return c.report
 }
 

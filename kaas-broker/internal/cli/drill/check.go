@@ -11,22 +11,35 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
+
+const staleLeaderTime = 5 * time.Second
 
 // check compares the history of a workload with its logs. After an error the findings are incomplete.
 func (s *session) check(ctx context.Context, w *workload) (findings, error) {
 	found := w.history.takeRewound()
 	events := w.history.snapshot()
+	judged, err := s.compare(ctx, w, events)
+	// A replaced leader of Apache Kafka that wakes up can briefly give an outdated end of the log.
+	if judged.Lost > 0 && !s.isKaas && retry.Sleep(ctx, staleLeaderTime) == nil {
+		judged, err = s.compare(ctx, w, events)
+	}
+	found.add(judged)
+	return found, err
+}
+
+func (s *session) compare(ctx context.Context, w *workload, events []event) (findings, error) {
 	var logs [][]*kgo.Record
 	// A transaction that a fault has left open holds the reader up until its timeout.
 	err := s.await(ctx, s.Timeout+transactionTimeout, "reading "+w.topic, func(ctx context.Context) (err error) {
 		logs, err = w.readLogs(ctx, firstOffsets(events))
 		return err
 	})
-	if err == nil {
-		found.add(judge(w.topic, events, logs))
+	if err != nil {
+		return findings{}, err
 	}
-	return found, err
+	return judge(w.topic, events, logs), nil
 }
 
 // readLogs returns the committed records from the first offsets to at least the current ends.

@@ -41,14 +41,19 @@ func Run(ctx context.Context, o Options, plan Plan) Report {
 		defer d.close(ctx)
 		err = d.run(ctx)
 	}
-	if err != nil && ctx.Err() != nil {
-		err = errors.New("interrupted")
-	}
-	d.report.conclude(err)
+	d.report.conclude(unlessInterrupted(ctx, err))
 	if plan.DryRun && err == nil {
 		d.report.Verdict = Planned
 	}
 	return d.report
+}
+
+// unlessInterrupted replaces the error that an interrupt has caused.
+func unlessInterrupted(ctx context.Context, err error) error {
+	if err != nil && ctx.Err() != nil {
+		return errors.New("interrupted")
+	}
+	return err
 }
 
 func (d *drill) run(ctx context.Context) error {

@@ -27,8 +27,8 @@ type Fault struct {
 func Drain() Fault { return Fault{"drain", drain} }
 
 func drain(ctx context.Context, s *session, victim admin.BrokerStatus) error {
-	if !s.isKaas {
-		return errors.New("only a broker of kaas can be drained: name a fault with --fault")
+	if !s.isKaas || len(s.brokers) == 1 {
+		return errors.New("a drain needs at least two brokers of kaas: name a fault with --fault")
 	}
 	set := func(drained bool) string {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.Timeout)

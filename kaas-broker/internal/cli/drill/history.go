@@ -3,6 +3,7 @@ package drill
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -126,11 +127,7 @@ func (h *history) forget(before time.Time) {
 	first, _ := slices.BinarySearchFunc(h.events, before, func(e event, t time.Time) int { return e.time.Compare(t) })
 	h.events = slices.Clone(h.events[first:])
 	h.mu.Unlock()
-	var starts []int64
-	for _, start := range firstOffsets(h.snapshot()) {
-		starts = append(starts, start)
-	}
-	if len(starts) > 0 {
+	if starts := slices.Collect(maps.Values(firstOffsets(h.snapshot()))); len(starts) > 0 {
 		h.commits.Forget(slices.Min(starts))
 	}
 }
