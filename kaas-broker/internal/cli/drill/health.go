@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -64,8 +65,12 @@ func (s *session) healthyStatus(ctx context.Context) (admin.Status, error) {
 		return status, err
 	case slices.ContainsFunc(status.Reported, s.isDamage):
 		return status, errDamaged
-	case !status.Healthy:
-		return status, errors.New(status.Problems[0])
+	}
+	for _, problem := range status.Problems {
+		// An older release cannot list its problems, but can be drilled.
+		if !strings.Contains(problem, adminapi.ErrOldBroker.Error()) {
+			return status, errors.New(problem)
+		}
 	}
 	for _, b := range status.Brokers {
 		if b.Standby == string(assignment.Settling) {
