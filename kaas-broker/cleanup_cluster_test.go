@@ -9,9 +9,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
@@ -91,6 +93,70 @@ func TestBrokerWithAShorterDefaultRetentionDeletesNothing(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		f.expectExpired(first, "inherits", testPartitions)
 	})
+}
+
+func TestLoneBrokerWithAShorterDefaultRetentionDeletesNothing(t *testing.T) {
+	const short = "log.retention.hours=1"
+	for name, overrides := range map[string][]string{
+		"Kafka's default": {frequentRetention},
+		"a longer one":    {frequentRetention, "log.retention.hours=3"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			playCluster(t, 2, func(f *fixture) { f.overrides = overrides }, func(f *fixture) {
+				must.Succeed(f.t, f.produceAt(f.nodes[0], "orders", time.Now().Add(-2*time.Hour)))
+				must.Succeed(f.t, f.Process(2).Stop())
+				lone := f.restartWith(1, frequentRetention, short)
+				time.Sleep(time.Minute)
+				f.expectExpired(lone, "orders", 0)
+				f.nodes = []*node{lone}
+				if got := f.problemsOf(declare.SettingsDiffer); !strings.Contains(got, "log.retention.ms=3600000") {
+					f.t.Errorf("the problem is %q", got)
+				}
+
+				// Once every broker has had the shorter value, it also applies while one is stopped.
+				f.open(func() *testcluster.Process { return f.StartBroker(2) })
+				time.Sleep(time.Minute)
+				f.expectExpired(lone, "orders", testPartitions)
+				must.Succeed(f.t, f.Process(2).Stop())
+				must.Succeed(f.t, f.produceAt(lone, "orders", time.Now().Add(-2*time.Hour)))
+				time.Sleep(time.Minute)
+				f.expectExpired(lone, "orders", 2*testPartitions)
+			})
+		})
+	}
+}
+
+func TestShorterDefaultRetentionWaitsForABrokerThatHasLeft(t *testing.T) {
+	for name, confirm := range map[string]func(*testing.T, *kgo.Client){
+		"it is unregistered": func(t *testing.T, client *kgo.Client) {
+			response, err := (&kmsg.UnregisterBrokerRequest{BrokerID: 2}).RequestWith(t.Context(), client)
+			must.Succeed(t, err)
+			must.Succeed(t, kerr.ErrorForCode(response.ErrorCode))
+		},
+		"the value is set for the cluster": func(t *testing.T, client *kgo.Client) {
+			_, err := kadm.NewClient(client).AlterBrokerConfigs(t.Context(), []kadm.AlterConfig{{Name: "log.retention.ms", Value: new("3600000")}})
+			must.Succeed(t, err)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			playCluster(t, 1, func(f *fixture) { f.overrides = []string{frequentRetention, "log.retention.hours=1"} }, func(f *fixture) {
+				first := f.nodes[0]
+				f.overrides = []string{frequentRetention}
+				f.start()
+				time.Sleep(10 * time.Second)
+				must.Succeed(f.t, f.Process(2).Stop())
+				must.Succeed(f.t, f.produceAt(first, "orders", time.Now().Add(-2*time.Hour)))
+				time.Sleep(time.Minute)
+				f.expectExpired(first, "orders", 0)
+
+				client := f.client(first)
+				defer client.Close()
+				confirm(f.t, client)
+				time.Sleep(10 * time.Second)
+				f.expectExpired(first, "orders", testPartitions)
+			})
+		})
+	}
 }
 
 // A leader that cannot hear of a longer retention must not apply the one that it knows.

@@ -47,7 +47,7 @@ func (b *Broker) ownershipOptions() ownership.Options {
 		Unsafe: b.cluster.Trials().Fail, Tracer: observe.Tracer(b.options.TracerProvider), Logger: b.log,
 	}
 	guard := cleanupguard.New(cleanupguard.Options{
-		Node: b.config.BrokerID, Cluster: b.cluster, Catalog: b.catalog, Values: b.settings.Values, Logger: b.log,
+		Node: b.config.BrokerID, Cluster: b.cluster, Catalog: b.catalog, Values: b.settings.Values, Policy: b.policies.Current, Logger: b.log,
 	})
 	o.ConfirmConfig = guard.Confirm
 	b.cluster.ConfigureOwnership(&o)

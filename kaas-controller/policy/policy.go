@@ -25,6 +25,10 @@ type Policy struct {
 	// Settings are the dynamic broker settings, by node id or AllBrokers, and then by Kafka's
 	// names.
 	Settings map[string]map[string]string `json:"settings,omitempty"`
+	// CleanupDefaults are the values that the registered brokers may have for the defaults of retention and
+	// compaction, by Kafka's names. A missing key has only Kafka's default. The map is replaced as a whole.
+	// v0.0.10 drops it.
+	CleanupDefaults map[string][]string `json:"cleanupDefaults,omitempty"`
 	// Subscriptions are the client metrics subscriptions, by name (KIP-714).
 	Subscriptions map[string]map[string]string `json:"subscriptions,omitempty"`
 	// Groups are the settings of consumer groups, by group id and then by Kafka's names (KIP-848).

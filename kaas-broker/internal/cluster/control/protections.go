@@ -20,6 +20,7 @@ const protectionsInterval = time.Second
 func (t *Term) storeProtectionsAlone(ctx context.Context) {
 	if !t.hasLivePeers() {
 		t.storeProtections(ctx, nil)
+		t.storeCleanupDefaults(ctx, t.Assignment().Brokers)
 	}
 }
 

@@ -149,6 +149,7 @@ func (t *Term) Run(ctx context.Context) error {
 	work.Go(func() { t.arrivals.record(ctx, t.store, t.Logger) })
 	work.Go(func() { t.protectFiles(ctx) })
 	work.Go(func() { t.awaitProtections(ctx) })
+	work.Go(func() { t.recordCleanupDefaults(ctx) })
 	work.Go(func() { t.sweepLeftovers(ctx) })
 	work.Go(func() { t.sweepJournals(ctx) })
 	work.Go(func() { t.runMirrors(ctx) })

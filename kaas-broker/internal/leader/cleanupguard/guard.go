@@ -7,6 +7,7 @@
 //   - This broker has applied everything that the active controller had decided a moment ago.
 //   - Every other broker that is not fenced has answered.
 //   - They all have the same value for each default of cleanup that the topic inherits.
+//   - No fenced broker may have one that keeps records longer; see protection.CleanupDefaults.
 //
 // Otherwise retention and compaction wait, and the problems BrokerUnreachable and SettingsDiffer
 // name the cause.
@@ -26,8 +27,10 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/brokerconfig"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/protection"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
@@ -52,6 +55,7 @@ type Options struct {
 	Catalog *catalog.Catalog
 	// Values are this broker's settings, with the dynamic ones.
 	Values func() config.Values
+	Policy func() *policy.Policy
 	Logger zerolog.Logger
 }
 
@@ -128,7 +132,8 @@ func (g *Guard) findDiffering(ctx context.Context) ([]topicconfig.Key, error) {
 	if client == nil { // a single broker; a member has its client before it leads
 		return nil, nil
 	}
-	answers := brokerconfig.SharedMethod.CallAll(ctx, client, g.options.Node, cluster.Assignment().Brokers, peercall.None{})
+	brokers := cluster.Assignment().Brokers
+	answers := brokerconfig.SharedMethod.CallAll(ctx, client, g.options.Node, brokers, peercall.None{})
 	own := brokerconfig.Shared(g.options.Values())
 	var differing []topicconfig.Key
 	for _, key := range topicconfig.CleanupKeys() {
@@ -141,6 +146,10 @@ func (g *Guard) findDiffering(ctx context.Context) ([]topicconfig.Key, error) {
 				break
 			}
 		}
+	}
+	recorded := protection.CleanupDefaults(g.options.Policy().CleanupDefaults)
+	for _, unconfirmed := range recorded.Unconfirmed(g.options.Values(), brokers, g.options.Node) {
+		differing = append(differing, unconfirmed.Key)
 	}
 	return differing, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/brokerconfig"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/protection"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
@@ -25,7 +26,7 @@ const settingsGrace = time.Second
 type sharedSettings = map[string]brokerconfig.SharedValue
 
 // CompareSettings lists the settings that differ between brokers, until ctx ends. Brokers that do
-// not answer are left out.
+// not answer are left out, except for their recorded defaults of cleanup.
 func (b *Broker) CompareSettings(ctx context.Context, values func() config.Values) {
 	var differing onsets[string]
 	for wait := settingsGrace; retry.Sleep(ctx, wait) == nil; {
@@ -40,10 +41,14 @@ func (b *Broker) CompareSettings(ctx context.Context, values func() config.Value
 		for _, name := range differing.lasting(slices.Collect(maps.Keys(messages)), settingsGrace) {
 			f.addf(declare.SettingsDiffer, "%s must be the same on all brokers: %s", name, messages[name])
 		}
-		b.Problems.Set("settings", f)
 		if wait = sampleInterval; len(f) < len(messages) {
 			wait = settingsGrace
 		}
+		for _, u := range protection.CleanupDefaults(b.Policy().CleanupDefaults).Unconfirmed(values(), a.Brokers, b.Config.BrokerID) {
+			f.addf(declare.SettingsDiffer, "broker %d has %s=%s, and a fenced broker may have %s, so topics that inherit it delete nothing: "+
+				"start that broker with the same value, or run kaas brokers unregister", b.Config.BrokerID, u.Key.Broker, u.Own, u.Longer)
+		}
+		b.Problems.Set("settings", f)
 	}
 }
 
