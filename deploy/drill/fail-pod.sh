@@ -5,7 +5,7 @@
 # That pod also resumes the broker if this script is interrupted.
 # NAMESPACE         that of POD (default: that of kubectl's context)
 # HELPER_NAMESPACE  a namespace that admits privileged pods (default kube-system)
-# HELPER_IMAGE      an image with sh, grep, cut and sleep (default busybox:stable)
+# HELPER_IMAGE      an image with /bin/sh, grep, cut and sleep (default busybox:stable)
 # shellcheck disable=SC2016 # the helper's shell expands the variables in single quotes
 set -eu
 usage='usage: fail-pod.sh kill POD | freeze POD [SECONDS]'
@@ -27,4 +27,4 @@ container=${container##*/}
 find='pids=$(grep -ls "$1" /proc/[0-9]*/cgroup | cut -d/ -f3); : "${pids:?no process belongs to the container}"'
 placement='{"spec": {"nodeName": "'$node'", "hostPID": true, "tolerations": [{"operator": "Exists"}], "securityContext": {"runAsUser": 0}}}'
 exec kubectl run "kaas-fault-$$" --namespace "${HELPER_NAMESPACE:-kube-system}" --image "${HELPER_IMAGE:-busybox:stable}" \
-  --rm --attach --quiet --restart Never --privileged --overrides "$placement" --command -- sh -c "$find; $fault" sh "$container" "$seconds"
+  --rm --attach --quiet --restart Never --privileged --overrides "$placement" --command -- /bin/sh -c "$find; $fault" sh "$container" "$seconds"
