@@ -60,7 +60,7 @@ func (c *Client) group(ctx context.Context, name string) (description, kadm.Offs
 	return g.description, g.committed, g.err
 }
 
-func (g *foundGroup) isUnknown() bool { return g.err == nil && g.State == stateDead }
+func (f *foundGroup) isUnknown() bool { return f.err == nil && f.State == stateDead }
 
 func (c *Client) describeAlone(ctx context.Context, name string) (g *foundGroup) {
 	err := retry(ctx, func() error {
