@@ -134,6 +134,9 @@ func (c *checkpointer) noteOutdated() bool {
 	mostProducersExpired := 2*len(c.p.producers) < c.stored.producers
 	learned := c.stored.untimed - untimed
 	c.stored.outdated = mostProducersExpired || learned >= learnedTimestamps
+	if c.stored.outdated {
+		c.p.wake()
+	}
 	return c.stored.outdated
 }
 
@@ -152,14 +155,14 @@ const (
 // countTails stores the number of partitions, and the number and total size of their tails. The
 // volume derives from them how much free space it keeps for takeovers, and how long a tail may
 // grow.
-func countTails(s *volume.Space, partitions []*Partition) {
+func countTails(s *volume.Space, count int, awake []*Partition) {
 	var tails, bytes int64
-	for _, p := range partitions {
+	for _, p := range awake {
 		tail := p.tailBytes()
 		tails += min(tail, 1)
 		bytes += tail
 	}
-	s.Partitions.Store(int64(len(partitions)))
+	s.Partitions.Store(int64(count))
 	s.Tails.Store(tails)
 	s.TailBytes.Store(bytes)
 }

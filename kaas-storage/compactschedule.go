@@ -152,6 +152,7 @@ func (e *Engine) compactionFailed(p *Partition, err error) {
 	}
 	// The failure concerns no particular offset, so no new log start may clear it.
 	p.uncompacted.Store(&uncompacted{cause: err, end: math.MaxInt64})
+	p.wake()
 	failure, again := p.upkeep.compactions.failing[p]
 	if !again {
 		p.logger().Error().Err(err).Msg("compaction failed; the log is unchanged, and compaction will be retried")

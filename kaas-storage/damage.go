@@ -196,6 +196,7 @@ func (p *Partition) ReportDamage(ctx context.Context, f Finding, end int64) erro
 		end = p.endOfFile(f.File)
 	}
 	p.damage.add(&CorruptionError{File: f.File, Offset: f.Offset, Cause: f.What}, end)
+	p.wake()
 	if err := p.checkpointer.maintain(ctx, p.checkpointer.storeDamage); err != nil {
 		return fmt.Errorf("store damage of %s: %w", p.label, err)
 	}

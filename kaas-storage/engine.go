@@ -3,6 +3,8 @@ package storage
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -271,11 +273,7 @@ func (e *Engine) blocking(ctx context.Context, v *volume.Volume, f func() error,
 // roster lists the engine's partitions. It is kept until they change, so that housekeeping makes no
 // garbage in proportion to their number.
 type roster struct {
-	all      []*Partition
-	byVolume map[*volume.Volume][]*Partition
-	// recency is all again, to be sorted by the time of the last append. Only Engine.housekeep uses
-	// it. The other fields never change.
-	recency recency
+	all []*Partition // never changes
 }
 
 // snapshot returns the current roster. It is unrelated to the snapshots of logs.
@@ -283,13 +281,7 @@ func (e *Engine) snapshot() *roster {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.roster == nil {
-		r := &roster{all: make([]*Partition, 0, len(e.partitions)), byVolume: map[*volume.Volume][]*Partition{}}
-		for p := range e.partitions {
-			r.all = append(r.all, p)
-			r.byVolume[p.volume] = append(r.byVolume[p.volume], p)
-		}
-		r.recency = newRecency(r.all)
-		e.roster = r
+		e.roster = &roster{all: slices.AppendSeq(make([]*Partition, 0, len(e.partitions)), maps.Keys(e.partitions))}
 	}
 	return e.roster
 }
@@ -300,6 +292,7 @@ func (e *Engine) housekeep() {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	lastRetention := time.Now()
+	var partitions rounds
 	for {
 		select {
 		case <-e.ctx.Done():
@@ -310,18 +303,21 @@ func (e *Engine) housekeep() {
 		if retain {
 			lastRetention = time.Now()
 		}
-		e.sweep(retain)
+		e.sweep(&partitions, retain)
 	}
 }
 
 // sweep is one round of housekeep. With retain, it also starts retention in each partition.
-func (e *Engine) sweep(retain bool) {
-	partitions := e.snapshot()
-	for _, set := range e.journals.list() {
-		set.housekeep(partitions.byVolume[set.Volume])
+func (e *Engine) sweep(partitions *rounds, retain bool) {
+	partitions.update(e.snapshot())
+	sets := e.journals.list()
+	due := partitions.selectDue(sets, retain)
+	dueByVolume := groupByVolume(due)
+	for _, set := range sets {
+		set.housekeep(dueByVolume[set.Volume])
 	}
-	e.tendPartitions(partitions.recency, retain)
-	e.boundProducers(partitions.all)
+	e.tendPartitions(partitions.recency, due, retain)
+	e.boundProducers(partitions.recency)
 	brokers := 1
 	failingOver := false
 	if cluster := e.options.Cluster; cluster != nil {
@@ -340,14 +336,14 @@ func (e *Engine) sweep(retain bool) {
 		// A failover must copy all tails. On a file server that is slow, so checkpoints keep their
 		// sum within a budget. FS is nil for Engine.unnamed.
 		if v.FS != nil && !v.Local && v.Space.TailBytes.Load() > tailBudget {
-			shortenTails(onVolume)
+			shortenTails(dueByVolume[v])
 		}
 		e.reserveForBuffers(v, u, brokers)
 		// Each volume is refreshed on its own goroutine, so that one that hangs delays no other.
 		if u.refreshing.CompareAndSwap(false, true) {
 			e.work.Go(func() {
 				defer u.refreshing.Store(false)
-				e.refresh(v, u, onVolume)
+				e.refresh(v, u, len(onVolume), dueByVolume[v])
 			})
 		}
 	}

@@ -7,9 +7,7 @@ package storage
 //   - For each volume, refresh measures the free space and acts on it.
 
 import (
-	"cmp"
 	"errors"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -28,11 +26,12 @@ const (
 )
 
 // tendPartitions starts the checkpoints of idle partitions, closes their files and, with retain,
-// starts retention. It is called once a second, and makes no file call itself.
-func (e *Engine) tendPartitions(partitions recency, retain bool) {
+// starts retention. It is called once a second, and makes no file call itself. It visits the partitions
+// of due, and those that gain or lose the right to keep their files open.
+func (e *Engine) tendPartitions(partitions recency, due []*Partition, retain bool) {
 	open := e.options.MaxOpenPartitions
 	checkpoints := lateCheckpoints
-	checkInterval := fileCheckInterval(partitions)
+	checkInterval := fileCheckInterval(due)
 	if (open > 0 && len(partitions) > open) || e.options.CheckpointEarly {
 		partitions.sort()
 	}
@@ -40,12 +39,19 @@ func (e *Engine) tendPartitions(partitions recency, retain bool) {
 	// MaxOpenPartitions keep their files open. The loop runs backward, so that the partition that
 	// has been idle longest gets its checkpoint first. It is the least likely to get a new tail
 	// soon.
-	for i, p := range slices.Backward(partitions) {
+	for i := len(partitions) - 1; i >= 0; i-- {
+		p, keepOpen := &partitions[i], i < open
+		if !p.due && p.keptOpen == keepOpen {
+			continue
+		}
 		if p.checkpointer.startIfIdle(checkpoints > 0) {
 			checkpoints--
 		}
 		p.loader.tick()
-		p.housekeep(i < open, retain, checkInterval)
+		p.housekeep(keepOpen, retain, checkInterval)
+		p.noteVisit(keepOpen)
+		p.keptOpen = keepOpen
+		p.producerIDs, p.crowded = p.producerLoad()
 	}
 }
 
@@ -100,10 +106,7 @@ func (p *Partition) housekeep(keepOpen, retain bool, checkInterval time.Duration
 		p.committer.syncSoonLocked() // the file can be closed only after its sync
 	}
 	// The active segment may be closed only if the partition is idle and synced, and not kept open.
-	closable := *p.segments.Load()
-	if (keepOpen || !synced) && len(closable) > 0 && closable[len(closable)-1] == p.active {
-		closable = closable[:len(closable)-1]
-	}
+	closable := p.closableLocked(keepOpen || !synced)
 	closeDirectory := synced && p.dir.Opened.Load()
 	if !p.tidying && (closeDirectory || anyOpen(closable)) {
 		p.tidying = true
@@ -114,6 +117,15 @@ func (p *Partition) housekeep(keepOpen, retain bool, checkInterval time.Duration
 	if retain {
 		p.remover.startRetentionLocked()
 	}
+}
+
+// closableLocked returns all segments, or with keepActive all but the active one.
+func (p *Partition) closableLocked(keepActive bool) []*segment.Segment {
+	segments := *p.segments.Load()
+	if keepActive && len(segments) > 0 && segments[len(segments)-1] == p.active {
+		return segments[:len(segments)-1]
+	}
+	return segments
 }
 
 func anyOpen(segments []*segment.Segment) bool {
@@ -143,38 +155,6 @@ func (p *Partition) closeIdle(segments []*segment.Segment, directory bool) {
 	p.tidying = false
 }
 
-// recency is a list of partitions that can be sorted by the time of their last append.
-type recency []recentPartition
-
-type recentPartition struct {
-	*Partition
-
-	appended time.Time
-}
-
-func newRecency(partitions []*Partition) recency {
-	r := make(recency, len(partitions))
-	for i, p := range partitions {
-		r[i].Partition = p
-	}
-	return r
-}
-
-// sort puts the most recently appended to first. It takes linear time if the order has not changed.
-func (r recency) sort() {
-	for i, p := range r {
-		p.mu.Lock()
-		r[i].appended = p.checkpointer.dirty.last
-		p.mu.Unlock()
-	}
-	slices.SortFunc(r, func(a, b recentPartition) int {
-		if order := b.appended.Compare(a.appended); order != 0 {
-			return order
-		}
-		return cmp.Compare(a.label, b.label)
-	})
-}
-
 // volumeUpkeep is the state of the engine's background work on one volume.
 type volumeUpkeep struct {
 	compactions *compactions
@@ -197,8 +177,10 @@ const logInterval = time.Minute
 // refresh measures a volume's free space and time, and acts on the result. It starts checkpoints
 // for tails that a takeover might lack the space to copy. It also ends the leaderships that only
 // serve reads since a commit found no space, once their takeover fits.
-func (e *Engine) refresh(v *volume.Volume, u *volumeUpkeep, partitions []*Partition) {
-	countTails(&v.Space, partitions)
+//
+// count is the number of the volume's partitions. partitions lacks the dormant ones, which have no tail.
+func (e *Engine) refresh(v *volume.Volume, u *volumeUpkeep, count int, partitions []*Partition) {
+	countTails(&v.Space, count, partitions)
 	if err := errors.Join(v.Refresh(), v.RefreshClock()); err != nil && time.Since(u.loggedFailure) >= logInterval {
 		u.loggedFailure = time.Now()
 		e.options.Logger.Warn().Err(err).Str("volume", v.ID).Msg("free space or time of volume's file system is unknown")

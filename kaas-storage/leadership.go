@@ -156,6 +156,7 @@ func (p *Partition) spawn(f func()) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.err == nil {
+		p.wake()
 		p.work.Go(f)
 	}
 	return p.err

@@ -30,7 +30,7 @@ const (
 var errDisplaced = errors.New("another program has renamed or replaced it")
 
 // fileCheckInterval returns how long a partition may take appends without a check of its files.
-func fileCheckInterval(partitions recency) time.Duration {
+func fileCheckInterval(partitions []*Partition) time.Duration {
 	var interval time.Duration
 	for _, p := range partitions {
 		p.mu.Lock()

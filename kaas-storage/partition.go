@@ -82,6 +82,8 @@ type Partition struct {
 	cleaned   atomic.Int64 // the offset below which compaction has seen every key; written with maintenance
 	lingering atomic.Int64 // files that compaction has replaced and a reader's Section keeps open
 
+	quietVisits atomic.Int64 // of housekeeping, in a row; see dormantAfter
+
 	work   sync.WaitGroup // the partition's goroutines, for which close waits
 	closed chan struct{}  // see Closed
 }
@@ -172,6 +174,7 @@ func newPartition(e *Engine, dir *claim.Dir, o TakeOptions, t *recovery.Takeover
 		p.journaling.use(bound)
 	}
 	dir.OnFenced = p.fail
+	dir.OnReopen = p.wake
 	return p
 }
 
@@ -206,6 +209,7 @@ func (p *Partition) Config() Config { return *p.config.Load() }
 // SetConfig replaces the configuration, for later appends and the next retention pass.
 func (p *Partition) SetConfig(c Config) {
 	p.config.Store(new(c.withDefaults()))
+	p.wake()
 	p.checkLiteral(c) // may warn of retention settings that have no effect
 }
 

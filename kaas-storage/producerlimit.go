@@ -26,15 +26,15 @@ const (
 // because a client can make up a new id for each batch. A partition above its fair share forgets
 // the producers that have been silent longest, but none of the last retryWindow. If that is not
 // enough, it refuses new producers until the next call.
-func (e *Engine) boundProducers(partitions []*Partition) {
+func (e *Engine) boundProducers(partitions recency) {
 	total := 0
 	most := 0
 	anyCrowded := false
-	for _, p := range partitions {
-		count, crowded := p.producerLoad()
-		total += count
-		most = max(most, count)
-		anyCrowded = anyCrowded || crowded
+	for i := range partitions {
+		p := &partitions[i]
+		total += p.producerIDs
+		most = max(most, p.producerIDs)
+		anyCrowded = anyCrowded || p.crowded
 	}
 	if total <= e.options.MaxProducers && most <= maxPartitionProducers && !anyCrowded {
 		return
@@ -91,6 +91,7 @@ func (p *Partition) limitProducers(limit int) {
 	if len(p.producers)+a.first.Len() <= limit {
 		return
 	}
+	p.wake()
 	if !a.warned {
 		a.warned = true
 		p.logger().Warn().Int("producers", len(p.producers)).Int("limit", limit).

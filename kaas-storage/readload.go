@@ -246,6 +246,7 @@ func (l *loader) startLocked(key loadKey, s *segment.Segment, o ReadOptions, lim
 		l.loads = map[loadKey]*load{}
 	}
 	l.loads[key] = d
+	l.p.wake()
 	key.source.free--
 	request.started = append(request.started, d)
 	request.bytes += d.size
@@ -387,5 +388,6 @@ func (d *load) result(o ReadOptions, limit int64) (section *Section, valid bool)
 func (l *loader) readAhead(sent *Section) {
 	if segments := segment.From(*l.p.segments.Load(), sent.segment.Base); len(segments) > 0 {
 		l.streams.ReadAhead(segments, sent.offset)
+		l.p.wake()
 	}
 }

@@ -32,6 +32,10 @@ func Add(object []byte) []byte {
 	return append(append(object[:end:end], trailer(object[:end])...), object[end:]...)
 }
 
+// Close is Add without a copy, for a large object that still lacks its closing brace. It appends the
+// checksum and the brace.
+func Close(unclosed []byte) []byte { return append(append(unclosed, trailer(unclosed)...), '}') }
+
 // Check returns ErrMismatch if the object ends with a checksum that is wrong, and otherwise nil.
 // The caller must also decode the object: a file that is cut short has no checksum.
 func Check(object []byte) error {

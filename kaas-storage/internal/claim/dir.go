@@ -24,6 +24,7 @@ type Dir struct {
 	mount    vfs.Description
 	claim    *Claim      // set by ReopenThrough
 	OnFenced func(error) // called if a reopening finds the claim gone; set before the first one
+	OnReopen func()      // called after each reopening; may be nil
 	OnCall   func()      // reports a takeover's progress after each file call; may be nil
 
 	// made counts the calls that create a name, which only a sync makes durable. A call counts when
@@ -73,6 +74,9 @@ func (d *Dir) OpenHandle() (vfs.Dir, error) {
 	if errors.Is(err, vfs.ErrUnlinked) {
 		err = fmt.Errorf("epoch %d of %s: %w", d.claim.Epoch, d.path, logdir.ErrFenced)
 		d.OnFenced(err)
+	}
+	if d.OnReopen != nil {
+		d.OnReopen()
 	}
 	return dir, err
 }

@@ -146,6 +146,13 @@ func (s *Streams) Expire() {
 	})
 }
 
+// Empty reports whether no consumer is remembered.
+func (s *Streams) Empty() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.streams) == 0
+}
+
 // Close forgets all consumers. Later loads do nothing.
 func (s *Streams) Close() {
 	s.mu.Lock()
