@@ -62,7 +62,7 @@ func (s *scope) appendTo(all []*names, client netip.Addr) []*names {
 	return all
 }
 
-// add takes one rule. Those of one scope come in the order of their names.
+// add takes one rule. The prefixed ones of a scope come in the order of their names.
 func (s *scope) add(r *Rule, more access) {
 	if r.Host == Wildcard {
 		s.anywhere.add(r, more)
@@ -120,7 +120,7 @@ type prefix struct {
 	parent int32 // the longest of these; -1: there is none
 }
 
-// add takes one rule. They come in the order of their names.
+// add takes one rule. The prefixed ones come in the order of their names.
 func (n *names) add(r *Rule, more access) {
 	n.some.add(more)
 	switch {

@@ -2,6 +2,8 @@ package auth
 
 import (
 	"cmp"
+	"iter"
+	"maps"
 	"slices"
 )
 
@@ -37,19 +39,76 @@ func NewRules(rules []Rule, o RulesOptions) *Rules {
 	for _, principal := range o.SuperUsers {
 		r.grantee(principal).super = true
 	}
+	r.index(rules, func(string) bool { return true })
 	if o.AllowUnruled {
-		r.ruled = &grantee{}
+		r.ruled = ruledBy(rules)
 	}
-	ordered := make([]*Rule, len(rules))
-	for i := range rules {
-		ordered[i] = &rules[i]
+	return r
+}
+
+// Replace returns the Rules of another list, with the same options. before must be the list that r
+// was made of. It indexes again only the principals whose rules differ. That is fastest if the remaining
+// rules keep their order, and new ones come last.
+func (r *Rules) Replace(before, after []Rule) *Rules {
+	changed := map[string]bool{}
+	unmatched := after
+	for i := range before {
+		if len(unmatched) > 0 && before[i] == unmatched[0] {
+			unmatched = unmatched[1:]
+		} else {
+			changed[before[i].Principal] = true
+		}
 	}
-	slices.SortFunc(ordered, func(a, b *Rule) int { return cmp.Compare(a.Name, b.Name) })
-	for _, rule := range ordered {
-		r.add(rule)
+	for i := range unmatched {
+		changed[unmatched[i].Principal] = true
+	}
+	next := &Rules{grantees: maps.Clone(r.grantees)}
+	for principal := range changed {
+		delete(next.grantees, principal)
+		if former := r.grantees[principal]; former != nil && former.super {
+			next.grantee(principal).super = true
+		}
+	}
+	next.index(after, func(principal string) bool { return changed[principal] })
+	if r.ruled != nil {
+		next.ruled = ruledBy(after)
+	}
+	return next
+}
+
+// index adds the rules of the selected principals, which must have none yet.
+func (r *Rules) index(rules []Rule, selected func(principal string) bool) {
+	for rule := range inIndexOrder(rules, selected) {
+		r.grantee(rule.Principal).own(rule.Resource).add(rule, accessOf(rule))
 	}
 	r.anyPrincipal = r.grantees[WildcardPrincipal]
-	return r
+}
+
+func ruledBy(rules []Rule) *grantee {
+	ruled := &grantee{}
+	for rule := range inIndexOrder(rules, func(string) bool { return true }) {
+		ruled.own(rule.Resource).anywhere.add(rule, access{allowed: 1})
+	}
+	return ruled
+}
+
+// inIndexOrder yields the rules of the selected principals, with the prefixed ones in order of their
+// names. It leaves out what can only stand in filters.
+func inIndexOrder(rules []Rule, selected func(principal string) bool) iter.Seq[*Rule] {
+	return func(yield func(*Rule) bool) {
+		var prefixed []*Rule
+		for i := range rules {
+			switch rule := &rules[i]; {
+			case rule.Resource < Topic || rule.Resource > User || !selected(rule.Principal):
+			case rule.Pattern == Prefixed:
+				prefixed = append(prefixed, rule)
+			case rule.Pattern == Literal && !yield(rule):
+				return
+			}
+		}
+		slices.SortFunc(prefixed, func(a, b *Rule) int { return cmp.Compare(a.Name, b.Name) })
+		slices.Values(prefixed)(yield)
+	}
 }
 
 func (r *Rules) grantee(principal string) *grantee {
@@ -59,17 +118,6 @@ func (r *Rules) grantee(principal string) *grantee {
 		r.grantees[principal] = found
 	}
 	return found
-}
-
-// add leaves out what can only stand in filters.
-func (r *Rules) add(rule *Rule) {
-	if rule.Resource < Topic || rule.Resource > User || rule.Pattern != Literal && rule.Pattern != Prefixed {
-		return
-	}
-	r.grantee(rule.Principal).own(rule.Resource).add(rule, accessOf(rule))
-	if r.ruled != nil {
-		r.ruled.own(rule.Resource).anywhere.add(rule, access{allowed: 1})
-	}
 }
 
 // Authorize implements Authorizer. It allocates nothing.

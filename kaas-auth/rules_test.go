@@ -212,7 +212,7 @@ func TestRulesDecideAsTheModel(t *testing.T) {
 		for range random.IntN(40) {
 			r := auth.Rule{
 				Resource: auth.Topic + auth.ResourceType(random.IntN(2)), Name: name(), Pattern: auth.Literal + auth.PatternType(random.IntN(2)),
-				Principal: one("User:ada", "User:bob", auth.WildcardPrincipal, "Group:x", "Group:y"),
+				Principal: one("User:ada", "User:bob", "User:root", auth.WildcardPrincipal, "Group:x", "Group:y"),
 				Host:      one("*", "*", "10.0.0.1", "10.0.0.0/24", "10.0.0.0/8", "fd00::/8", "nowhere"),
 				Operation: operations[random.IntN(len(operations))], Permission: auth.Deny,
 			}
@@ -225,6 +225,18 @@ func TestRulesDecideAsTheModel(t *testing.T) {
 			m.rules = append(m.rules, r)
 		}
 		decides := auth.NewRules(m.rules, m.options)
+		// The next lists lose some rules and get them back, at the end and in another order.
+		all := m.rules
+		for range random.IntN(4) {
+			next := slices.DeleteFunc(slices.Clone(all), func(auth.Rule) bool { return random.IntN(10) == 0 })
+			if len(all) > 0 {
+				next = append(next, all[random.IntN(len(all))])
+			}
+			replaced := decides.Replace(m.rules, next)
+			if random.IntN(4) > 0 { // otherwise the earlier Rules must be unchanged
+				decides, m.rules = replaced, next
+			}
+		}
 		for range 200 {
 			s := auth.Subject{Principal: one("User:ada", "User:bob", "User:eve", "User:root"), Addr: addresses[random.IntN(len(addresses))]}
 			if random.IntN(2) == 0 {
