@@ -24,7 +24,10 @@ func (o *Controller) cluster(all []table, now time.Time) balancer.Cluster {
 	leaving := 0                     // the partitions that a drain has yet to move
 	// All tables share these two slices, to save two allocations for each topic.
 	owners := make([]int32, 0, o.loop.partitions)
-	partitions := make([]balancer.Partition, 0, o.loop.partitions)
+	partitions := slices.Grow(o.loop.constraints[:0], o.loop.partitions)
+	o.loop.constraints = partitions
+	c.Topics = make([][]int32, 0, len(all))
+	c.Partitions = make([][]balancer.Partition, 0, len(all))
 	for _, t := range all {
 		first := len(owners)
 		for p := range t.next {
@@ -55,17 +58,17 @@ func (o *Controller) cluster(all []table, now time.Time) balancer.Cluster {
 			if len(part.Eligible) == 0 {
 				part.Eligible = c.Brokers
 			}
-			if row.Leader == row.Assigned {
-				delete(o.loop.moving, t.key(p))
-			}
 			owners = append(owners, row.Assigned)
 			partitions = append(partitions, part)
 		}
 		c.Topics = append(c.Topics, owners[first:])
 		c.Partitions = append(c.Partitions, partitions[first:])
 	}
+	o.loop.forgetFinished(all)
 	// These limit how many partitions this plan may move for drains, and for an even balance.
 	c.Drain, c.Even = o.loop.limits(now, leaving)
+	// Without a step of rebalancing, this plan cannot show that an earlier imbalance is over.
+	o.loop.balanced = leaving == 0 && len(c.Brokers) > 0 && (o.loop.balanced || c.Even > 0)
 	// The balancer sheds partitions only if it is given loads, so none is shed while a move is
 	// unfinished.
 	if o.loop.overloaded && len(o.loop.moving) == 0 {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"sync"
 	"time"
+
+	"github.com/google/uuid"
 )
 
 // ErrCutOff means that this controller should resign. Either more than half of the other brokers
@@ -46,8 +48,10 @@ type Controller struct {
 	mu      sync.Mutex
 	brokers map[int32]*broker
 	changed bool // an input of plan has changed since its last call
-	history map[Key][]Move
-	choices []*choice // from administrators; not applied yet
+	// reported are the topics whose leaders may have changed since the last plan; uuid.Nil for slots.
+	reported map[uuid.UUID]bool
+	history  map[Key][]Move
+	choices  []*choice // from administrators; not applied yet
 	// peerWrote is what PeerHeartbeat returns.
 	peerWrote time.Time
 	// progress is closed, and replaced, when a broker has applied a newer assignment, or is no
@@ -83,6 +87,7 @@ func New(o Options) *Controller {
 		brokers:  map[int32]*broker{},
 		history:  map[Key][]Move{},
 		changed:  true,
+		reported: map[uuid.UUID]bool{},
 		progress: make(chan struct{}),
 	}
 	if o.Assignments == nil {
@@ -164,12 +169,21 @@ func (o *Controller) decide(ctx context.Context, now time.Time) error {
 
 	present := o.options.Assignments.Current()
 	o.loop.overloaded = o.sampleLoads(present, now)
-	if !o.changed && present == o.loop.seen && !o.loop.due(now) {
+	needsPlan := o.changed || o.loop.due(now)
+	if !needsPlan && present == o.loop.seen && len(o.reported) == 0 {
 		o.mu.Unlock()
 		return nil
 	}
+	var change change
+	done := false
+	if !needsPlan {
+		change, done = o.followUp(present)
+	}
+	if !done {
+		change = o.plan(present, now)
+	}
 	o.changed = false
-	change := o.plan(present, now)
+	o.reported = map[uuid.UUID]bool{}
 	// Arrivals are the partitions that brokers report in a new location.
 	arrived := o.arrivals(present, now)
 	o.mu.Unlock() // the store notifies subscribers, which may call this Controller

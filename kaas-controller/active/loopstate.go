@@ -6,6 +6,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/balancer"
 )
 
 const (
@@ -54,6 +55,12 @@ type loopState struct {
 	// followed are the administrators' choices of leaders that a plan has taken up, and that are
 	// not in the assignment yet.
 	followed []*choice
+
+	// balanced says that no drain or rebalancing is under way, whose next step would wait for a report.
+	balanced bool
+	// These are the memory of the last plan, which the next one uses again.
+	rows        []assignment.Partition
+	constraints []balancer.Partition
 
 	partitions   int       // in the last plan, including slots
 	stableSince  time.Time // when a broker's state or standby reason last changed
@@ -105,6 +112,20 @@ func (d *loopState) limits(now time.Time, leaving int) (drain, even int) {
 	concurrent := max(drainStep, leaving/drainDivisor)
 	drain = max(0, concurrent-len(d.moving))
 	return drain, even
+}
+
+// forgetFinished forgets the moves after which the assigned broker leads.
+func (d *loopState) forgetFinished(tables []table) {
+	if len(d.moving) == 0 {
+		return
+	}
+	for _, t := range tables {
+		for p := range t.next {
+			if row := &t.next[p]; row.Leader == row.Assigned {
+				delete(d.moving, t.key(p))
+			}
+		}
+	}
 }
 
 // schedule sets the time of the next plan to when limits may allow more moves.

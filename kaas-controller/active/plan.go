@@ -47,25 +47,29 @@ func (t *table) key(p int) Key { return Key{Topic: t.topic, Partition: int32(p)}
 
 // tables returns the slots, and then the topics that have leaders. Topics that are out of service
 // have none.
-func tables(a *assignment.Assignment) []table {
+func (d *loopState) tables(a *assignment.Assignment) []table {
 	all := make([]table, 0, 1+len(a.Topics()))
-	all = append(all, table{now: a.Slots, next: slices.Clone(a.Slots)})
+	all = append(all, table{now: a.Slots})
+	d.partitions = len(a.Slots)
 	for _, t := range a.Topics() {
-		if t.State == assignment.Making || t.State == assignment.Live {
-			all = append(all, table{topic: t.ID, now: t.Partitions, next: slices.Clone(t.Partitions)})
+		if t.HoldsName() {
+			all = append(all, table{topic: t.ID, now: t.Partitions})
+			d.partitions += len(t.Partitions)
 		}
+	}
+	d.rows = slices.Grow(d.rows[:0], d.partitions)
+	for i := range all {
+		first := len(d.rows)
+		d.rows = append(d.rows, all[i].now...)
+		all[i].next = d.rows[first:]
 	}
 	return all
 }
 
 // plan decides the actual and the assigned leader of each partition.
 func (o *Controller) plan(a *assignment.Assignment, now time.Time) change {
-	all := tables(a)
-	o.loop.partitions = 0
-	for _, t := range all {
-		o.loop.partitions += len(t.next)
-	}
-	o.findLeaders(all)
+	all := o.loop.tables(a)
+	o.findLeaders(all, func(b *broker) []Led { return b.said.Led })
 	if o.mayAssign(now) {
 		o.assign(all, now)
 		o.loop.schedule(now)
@@ -76,16 +80,20 @@ func (o *Controller) plan(a *assignment.Assignment, now time.Time) change {
 
 // findLeaders records the actual leaders. If two brokers report one partition, the higher epoch
 // wins. An epoch below the last known one is ignored: it comes from a replaced leader that has not
-// noticed yet.
-func (o *Controller) findLeaders(all []table) {
+// noticed yet. ledBy returns at least those of a broker's reported partitions that are in the tables.
+func (o *Controller) findLeaders(all []table, ledBy func(*broker) []Led) {
 	type leader struct{ node, epoch int32 }
-	leaders := make(map[Key]leader, o.loop.partitions)
+	partitions := 0
+	for _, t := range all {
+		partitions += len(t.next)
+	}
+	leaders := make(map[Key]leader, partitions)
 	for _, id := range slices.Sorted(maps.Keys(o.brokers)) {
 		b := o.brokers[id]
 		if !b.leads() || !b.reported {
 			continue
 		}
-		for _, led := range b.said.Led {
+		for _, led := range ledBy(b) {
 			if other, found := leaders[led.Key]; !found || led.Epoch > other.epoch {
 				leaders[led.Key] = leader{id, led.Epoch}
 			}
@@ -120,6 +128,9 @@ func (o *Controller) assign(all []table, now time.Time) {
 	for _, m := range balancer.Plan(c) {
 		t := all[m.Topic]
 		row := &t.next[m.Partition]
+		if m.From != assignment.NoBroker {
+			o.loop.balanced = false
+		}
 
 		// origin is the broker that had the partition before its first move for load. Every move
 		// clears CountsFor, and a move for load sets it to origin again below.

@@ -32,7 +32,8 @@ func (o *Controller) Remove(node int32) error {
 
 // isNamed reports whether a broker is the actual or the assigned leader of any partition.
 func isNamed(a *assignment.Assignment, node int32) bool {
-	return slices.ContainsFunc(tables(a), func(t table) bool {
-		return slices.ContainsFunc(t.now, func(row assignment.Partition) bool { return row.Leader == node || row.Assigned == node })
+	names := func(row assignment.Partition) bool { return row.Leader == node || row.Assigned == node }
+	return slices.ContainsFunc(a.Slots, names) || slices.ContainsFunc(a.Topics(), func(t *assignment.Topic) bool {
+		return slices.ContainsFunc(plannedRows(t), names)
 	})
 }

@@ -1,8 +1,6 @@
 package active
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -94,7 +92,7 @@ func (s *session) Report(r Report) {
 		record(r.Sizes)
 	}
 	// Sorted, so that a report that differs only in order does not trigger a new plan each second.
-	slices.SortFunc(r.Led, compareLed)
+	r.Led = SortedLed(r.Led)
 	b.heard = time.Now()
 	b.recordHeartbeat(r, b.heard)
 	b.recordLosses(&r, b.heard)
@@ -107,23 +105,23 @@ func (s *session) Report(r Report) {
 		defer s.active.advance() // wakes those who wait in Applied and Propagated
 	}
 	needsPlan := !b.reported || !b.said.samePlanInputs(&r)
+	leadsOthers := s.active.noteReported(b.said.Led, r.Led)
 	b.reported = true
 	b.said = r
-	if needsPlan {
-		s.active.changed = true
+	s.active.changed = s.active.changed || needsPlan
+	if needsPlan || leadsOthers {
 		s.active.wakeLoop()
 	}
 }
 
-// samePlanInputs reports whether two reports agree in the fields whose change needs a new plan at
-// once. Run looks at the other fields on its ticker.
+// samePlanInputs reports whether two reports agree in the fields whose change needs a full plan at
+// once. Led is compared apart, and Run looks at the other fields on its ticker.
 func (r *Report) samePlanInputs(other *Report) bool {
 	return r.Draining == other.Draining &&
 		r.Stalled == other.Stalled &&
 		slices.Equal(r.Volumes, other.Volumes) &&
 		r.Standby == other.Standby &&
-		r.failing() == other.failing() &&
-		slices.Equal(r.Led, other.Led)
+		r.failing() == other.failing()
 }
 
 // PeerHeartbeat returns the latest time at which a broker other than the controller wrote to the
@@ -176,6 +174,13 @@ func (s *session) Leave(reset bool) {
 	s.active.wakeLoop()
 }
 
-func compareLed(a, b Led) int {
-	return cmp.Or(bytes.Compare(a.Topic[:], b.Topic[:]), cmp.Compare(a.Partition, b.Partition))
+// SortedLed returns the partitions in order of their keys: led itself if it is sorted, and otherwise a
+// copy.
+func SortedLed(led []Led) []Led {
+	if slices.IsSortedFunc(led, compareLed) {
+		return led
+	}
+	return slices.SortedFunc(slices.Values(led), compareLed)
 }
+
+func compareLed(a, b Led) int { return a.Compare(b.Key) }

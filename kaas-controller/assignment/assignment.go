@@ -32,9 +32,7 @@ type Assignment struct {
 	Brokers    []Broker    // in order of their ids
 	Slots      []Partition // the coordinator partitions, by number
 
-	topics map[uuid.UUID]*Topic
-	named  map[string]*Topic // by name; only topics for which HoldsName is true
-	sorted []*Topic          // by name, then id
+	topics index
 }
 
 // BrokerState says whether a broker may lead partitions.
@@ -214,22 +212,7 @@ func (t *Topic) Clone() *Topic {
 func (t *Topic) HoldsName() bool { return t.State == Making || t.State == Live }
 
 // Empty is the assignment of a new cluster.
-func Empty() *Assignment { return (&Assignment{Controller: NoBroker}).indexed(nil) }
-
-// Topics are all topics, in every state, in order of their names. Do not change the slice.
-func (a *Assignment) Topics() []*Topic { return a.sorted }
-
-// Topic finds a topic by its id, in every state.
-func (a *Assignment) Topic(id uuid.UUID) (*Topic, bool) {
-	t, found := a.topics[id]
-	return t, found
-}
-
-// Named finds the topic that holds a name.
-func (a *Assignment) Named(name string) (*Topic, bool) {
-	t, found := a.named[name]
-	return t, found
-}
+func Empty() *Assignment { return &Assignment{Controller: NoBroker} }
 
 // Broker finds a broker by its node id.
 func (a *Assignment) Broker(id int32) (Broker, bool) {
@@ -246,23 +229,6 @@ func With(head Assignment, topics []*Topic) *Assignment {
 	for _, t := range topics {
 		byID[t.ID] = t
 	}
-	return head.indexed(byID)
-}
-
-// indexed returns a copy with these topics.
-func (a *Assignment) indexed(topics map[uuid.UUID]*Topic) *Assignment {
-	next := *a
-	next.topics = topics
-	next.named = make(map[string]*Topic, len(topics))
-	next.sorted = make([]*Topic, 0, len(topics))
-	for _, t := range topics {
-		next.sorted = append(next.sorted, t)
-		if t.HoldsName() {
-			next.named[t.Name] = t
-		}
-	}
-	slices.SortFunc(next.sorted, func(a, b *Topic) int {
-		return cmp.Or(cmp.Compare(a.Name, b.Name), slices.Compare(a.ID[:], b.ID[:]))
-	})
-	return &next
+	head.topics = index{}.with(byID)
+	return &head
 }

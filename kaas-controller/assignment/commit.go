@@ -71,7 +71,7 @@ func edited(base *Assignment, batch []*change) *Assignment {
 			draft = branch
 		}
 	}
-	return draft.finish()
+	return draft.Result()
 }
 
 // writeAndCheck makes an assignment durable, and then checks the claim. It checks even if nothing

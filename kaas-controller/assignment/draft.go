@@ -45,10 +45,8 @@ func (d *Draft) Named(name string) (*Topic, bool) {
 	return d.base.Named(name)
 }
 
-// Topics are all topics in no particular order.
-func (d *Draft) Topics() []*Topic {
-	return slices.Collect(maps.Values(d.merged()))
-}
+// Topics are all topics in order of their names, in a slice that the caller may change.
+func (d *Draft) Topics() []*Topic { return slices.Clone(d.Result().Topics()) }
 
 // Put adds a topic, or replaces the one with its id.
 func (d *Draft) Put(t *Topic) {
@@ -104,23 +102,9 @@ func (d *Draft) changed() bool {
 	return len(d.topics) > 0 || d.brokers != nil || d.slots != nil || d.policy != d.base.Policy
 }
 
-func (d *Draft) merged() map[uuid.UUID]*Topic {
-	all := maps.Clone(d.base.topics)
-	if all == nil {
-		all = make(map[uuid.UUID]*Topic, len(d.topics))
-	}
-	for id, t := range d.topics {
-		if t == nil {
-			delete(all, id)
-		} else {
-			all[id] = t
-		}
-	}
-	return all
-}
-
-// finish returns the changed assignment as the next generation, or base if nothing was changed.
-func (d *Draft) finish() *Assignment {
+// Result returns the assignment with the changes so far, as the next generation. Without a change it
+// is the assignment that the draft began with.
+func (d *Draft) Result() *Assignment {
 	if !d.changed() {
 		return d.base
 	}
@@ -129,5 +113,6 @@ func (d *Draft) finish() *Assignment {
 	next.Brokers = d.Brokers()
 	next.Slots = d.Slots()
 	next.Policy = d.policy
-	return next.indexed(d.merged())
+	next.topics = d.base.topics.with(d.topics)
+	return &next
 }

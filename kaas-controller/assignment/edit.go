@@ -5,5 +5,5 @@ package assignment
 func (a *Assignment) Edit(edit func(*Draft)) *Assignment {
 	d := a.draft()
 	edit(d)
-	return d.finish()
+	return d.Result()
 }

@@ -1,7 +1,6 @@
 package assignment
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -107,36 +106,3 @@ func parse(path, name string, data []byte) (*Assignment, error) {
 
 // Encode returns the content of the assignment's file.
 func (a *Assignment) Encode() ([]byte, error) { return new(encoder).encode(a) }
-
-// encoder writes assignments with one topic per line, to keep the file readable. It caches those
-// lines, since most topics are unchanged in the next assignment.
-type encoder struct{ lines map[*Topic][]byte }
-
-func (e *encoder) encode(a *Assignment) ([]byte, error) {
-	start, err := json.Marshal(head{formatVersion, a.Version, a.Controller, a.Policy, a.Brokers, a.Slots, true})
-	if err != nil {
-		return nil, err
-	}
-	lines := make(map[*Topic][]byte, len(a.sorted))
-	var out bytes.Buffer
-	out.Write(start[:len(start)-1])
-	out.WriteString(`,"topics":[`)
-	for i, t := range a.sorted {
-		line, known := e.lines[t]
-		if !known {
-			line, err = json.Marshal(t)
-			if err != nil {
-				return nil, err
-			}
-		}
-		lines[t] = line
-		if i > 0 {
-			out.WriteByte(',')
-		}
-		out.WriteByte('\n')
-		out.Write(line)
-	}
-	out.WriteString("\n]}\n")
-	e.lines = lines
-	return jsonsum.Add(out.Bytes()), nil
-}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
@@ -121,9 +122,9 @@ func (s *Store) attempt(batch []*request) (*Policy, error) {
 	}
 	base := s.Current()
 	alone := len(batch) == 1
-	next, data, refusal := edited(base, batch)
+	next, data, refusal := s.edited(base, batch)
 	if next == base && s.Unsaved() { // success must mean that the policy is stored
-		data, refusal = base.Encode()
+		data, refusal = s.encoder.encode(base)
 	}
 	if refusal != nil && !alone {
 		return nil, refusal
@@ -137,9 +138,20 @@ func (s *Store) attempt(batch []*request) (*Policy, error) {
 	return next, nil
 }
 
+// draft returns a copy of a policy for edits. Its ACLs are in memory that the next draft uses again.
+// No published policy shares it, because edited builds that from the encoded difference.
+func (s *Store) draft(base *Policy) *Policy {
+	rest := *base
+	rest.Rules = nil
+	draft := rest.Clone()
+	s.draftRules = append(slices.Grow(s.draftRules[:0], len(base.Rules)+maxBatch), base.Rules...)
+	draft.Rules = s.draftRules
+	return draft
+}
+
 // edited returns the next policy and its encoding, or base and no data if the edits change nothing.
-func edited(base *Policy, batch []*request) (*Policy, []byte, error) {
-	next := base.Clone()
+func (s *Store) edited(base *Policy, batch []*request) (*Policy, []byte, error) {
+	next := s.draft(base)
 	for _, r := range batch {
 		if err := r.edit(next); err != nil {
 			return nil, nil, err
@@ -159,7 +171,7 @@ func edited(base *Policy, batch []*request) (*Policy, []byte, error) {
 		next, err = base.ApplyDelta(data)
 	}
 	if err == nil {
-		data, err = next.Encode()
+		data, err = s.encoder.encode(next)
 	}
 	if err != nil {
 		return nil, nil, err

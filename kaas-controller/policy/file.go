@@ -58,17 +58,7 @@ func ReadAtLeast(dir vfs.Dir, known assignment.Version) (*Policy, error) {
 
 // Encode returns the policy as it is stored and sent to brokers. It fails with ErrTooLarge, or if
 // JSON cannot represent a value.
-func (p *Policy) Encode() ([]byte, error) {
-	data, err := json.Marshal(content{formatVersion, *p})
-	if err != nil {
-		return nil, fmt.Errorf("encode the file of users and ACLs: %w", err)
-	}
-	data = jsonsum.Add(data)
-	if len(data) >= MaxSize {
-		return nil, ErrTooLarge
-	}
-	return append(data, '\n'), nil
-}
+func (p *Policy) Encode() ([]byte, error) { return new(encoder).encode(p) }
 
 func (c *content) checkFormat() error {
 	if c.Format > formatVersion {

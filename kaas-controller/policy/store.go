@@ -11,6 +11,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/internal/claimed"
 	"github.com/kaas-rs/kaas/kaas-controller/internal/nospace"
@@ -63,6 +64,10 @@ type Store struct {
 	removal sync.WaitGroup
 	unsaved atomic.Bool // the file lacks current
 
+	// Only the holder of the turn uses these.
+	encoder    encoder
+	draftRules []auth.Rule
+
 	mu    sync.Mutex
 	ended error
 	done  chan struct{} // closed when ended is set
@@ -94,7 +99,7 @@ func Open(dir vfs.Dir, o Options) (*Store, error) {
 	if len(next.Salt) == 0 {
 		next.Salt = newSalt()
 	}
-	data, err := next.Encode()
+	data, err := l.encoder.encode(next)
 	if err != nil {
 		return nil, err
 	}

@@ -38,8 +38,7 @@ func decodeAssignment(m *controllerv1.Assignment) (*assignment.Assignment, error
 	}, topics), nil
 }
 
-// encodeChange encodes the difference between an assignment and a later one. Topics are immutable,
-// so they are compared by pointer.
+// encodeChange encodes the difference between an assignment and a later one.
 func encodeChange(from, to *assignment.Assignment) *controllerv1.Change {
 	change := &controllerv1.Change{Version: encodeVersion(to.Version), Controller: to.Controller, Policy: encodeVersion(to.Policy)}
 	if !slices.EqualFunc(from.Brokers, to.Brokers, sameBroker) {
@@ -48,14 +47,11 @@ func encodeChange(from, to *assignment.Assignment) *controllerv1.Change {
 	if !slices.Equal(from.Slots, to.Slots) {
 		change.Slots = &controllerv1.Slots{Slots: mapAll(to.Slots, encodePartition)}
 	}
-	for _, t := range to.Topics() {
-		if before, found := from.Topic(t.ID); !found || before != t {
-			change.Topics = append(change.Topics, encodeTopic(t))
-		}
-	}
-	for _, t := range from.Topics() {
-		if _, found := to.Topic(t.ID); !found {
-			change.Removed = append(change.Removed, encodeID(t.ID))
+	for before, after := range to.Changes(from) {
+		if after != nil {
+			change.Topics = append(change.Topics, encodeTopic(after))
+		} else {
+			change.Removed = append(change.Removed, encodeID(before.ID))
 		}
 	}
 	return change
@@ -66,34 +62,30 @@ func decodeChange(from *assignment.Assignment, m *controllerv1.Change) (*assignm
 	if err != nil {
 		return nil, err
 	}
-	gone := make(map[uuid.UUID]bool, len(changed)+len(m.GetRemoved()))
-	for _, t := range changed {
-		gone[t.ID] = true
-	}
-	for _, removed := range m.GetRemoved() {
-		id, err := decodeID(removed)
-		if err != nil {
+	removed := make([]uuid.UUID, len(m.GetRemoved()))
+	for i, text := range m.GetRemoved() {
+		if removed[i], err = decodeID(text); err != nil {
 			return nil, err
 		}
-		gone[id] = true
 	}
-	topics := changed
-	for _, t := range from.Topics() {
-		if !gone[t.ID] {
-			topics = append(topics, t)
+	next := *from.Edit(func(d *assignment.Draft) {
+		for _, id := range removed {
+			d.Remove(id)
 		}
-	}
-	head := assignment.Assignment{
-		Version: decodeVersion(m.GetVersion()), Controller: m.GetController(), Policy: decodeVersion(m.GetPolicy()),
-		Brokers: from.Brokers, Slots: from.Slots,
-	}
+		for _, t := range changed {
+			d.Put(t)
+		}
+	})
+	next.Version = decodeVersion(m.GetVersion())
+	next.Controller = m.GetController()
+	next.Policy = decodeVersion(m.GetPolicy())
 	if m.GetBrokers() != nil {
-		head.Brokers = mapAll(m.GetBrokers().GetBrokers(), decodeBroker)
+		next.Brokers = mapAll(m.GetBrokers().GetBrokers(), decodeBroker)
 	}
 	if m.GetSlots() != nil {
-		head.Slots = mapAll(m.GetSlots().GetSlots(), decodePartition)
+		next.Slots = mapAll(m.GetSlots().GetSlots(), decodePartition)
 	}
-	return assignment.With(head, topics), nil
+	return &next, nil
 }
 
 func sameBroker(a, b assignment.Broker) bool {

@@ -155,7 +155,7 @@ func (c *Client) send(ctx context.Context, stream *clientStream, hello active.He
 	if err != nil {
 		return
 	}
-	known := led{}
+	var known led
 	var sentLoad *active.Load
 	var sizes sentSizes
 	_ = c.report(ctx, func(r active.Report) error {

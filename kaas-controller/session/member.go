@@ -65,7 +65,7 @@ func (s service) Session(ctx context.Context, stream *stream) error {
 
 // listen passes on reports until the stream ends, or times out with os.ErrDeadlineExceeded.
 func listen(stream *stream, c caller, member active.Member, clock *echo) error {
-	said := reports{known: led{}}
+	var said reports
 	for {
 		_ = c.stream.SetReadDeadline(time.Now().Add(silence))
 		request, err := stream.Receive()

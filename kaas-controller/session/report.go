@@ -3,6 +3,7 @@ package session
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -12,15 +13,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/active"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/internal/proto/kaas/controller/v1"
+	"github.com/kaas-rs/kaas/kaas-controller/persistent"
 )
 
-// led holds a broker's leaderships as both sides of the session know them.
-type led map[assignment.Key]leadership
+// led is a broker's leaderships as the controller knows them, in order of their keys.
+type led []active.Led
 
-type leadership struct {
-	epoch    int32
-	location assignment.Location // see unmoved
-}
+func compareLed(a, b active.Led) int { return a.Compare(b.Key) }
 
 // unmoved is the default location, which reports omit. A partition is there unless it was placed
 // elsewhere or has moved. Slots have no location.
@@ -32,19 +31,19 @@ func unmoved(key assignment.Key) assignment.Location {
 }
 
 // encode writes a report as the difference to the last one, and remembers it.
-func (known led) encode(r active.Report) *controllerv1.Report {
+func (known *led) encode(r active.Report) *controllerv1.Report {
 	m := &controllerv1.Report{
 		Applied: encodeVersion(r.Applied), Reached: r.Reached, Stalled: r.Stalled, Draining: r.Draining, Volumes: r.Volumes,
 		HeartbeatAgeMs: uint32(min(max(r.HeartbeatAge.Milliseconds(), 0), math.MaxUint32)),
 		RoundTripNs:    int64(r.RoundTrip),
 		Standby:        string(r.Standby), Probes: mapAll(r.Probes, encodeProbe), Evidence: encodeEvidence(r.Evidence),
 	}
-	for _, l := range r.Led {
-		now := leadership{l.Epoch, l.Location}
-		if before, found := known[l.Key]; found && before == now {
+	now := active.SortedLed(r.Led)
+	for before, l := range persistent.DiffValues(*known, now, compareLed) {
+		if l == nil {
+			m.Lost = appendLed(m.Lost, before.Key)
 			continue
 		}
-		known[l.Key] = now
 		m.Led = appendLed(m.Led, l.Key)
 		last := m.Led[len(m.Led)-1]
 		last.Epochs = append(last.Epochs, l.Epoch)
@@ -52,19 +51,7 @@ func (known led) encode(r active.Report) *controllerv1.Report {
 			last.Homes = append(last.Homes, &controllerv1.Home{Partition: l.Partition, Volume: l.Location.Volume, Copy: l.Location.Copy})
 		}
 	}
-	if len(known) == len(r.Led) {
-		return m // nothing that was known is missing
-	}
-	leads := make(map[assignment.Key]bool, len(r.Led))
-	for _, l := range r.Led {
-		leads[l.Key] = true
-	}
-	for key := range known {
-		if !leads[key] {
-			m.Lost = appendLed(m.Lost, key)
-			delete(known, key)
-		}
-	}
+	*known = now
 	return m
 }
 
@@ -84,46 +71,20 @@ func appendLed(rows []*controllerv1.Led, key assignment.Key) []*controllerv1.Led
 
 // reports assembles full reports from the differences that a broker sends.
 type reports struct {
-	known led
-	all   []active.Led // known, as a list
-	load  *active.Load
+	led  []active.Led // in order of their keys; replaced, never modified
+	load *active.Load
 }
 
 func (r *reports) decode(m *controllerv1.Report) (active.Report, error) {
-	for _, row := range m.GetLost() {
-		topic, err := decodeLedTopic(row)
-		if err != nil {
-			return active.Report{}, err
-		}
-		for _, partition := range row.GetPartitions() {
-			delete(r.known, assignment.Key{Topic: topic, Partition: partition})
-		}
+	lost, err := decodeLost(m.GetLost())
+	if err != nil {
+		return active.Report{}, err
 	}
-	for _, row := range m.GetLed() {
-		topic, err := decodeLedTopic(row)
-		if err != nil {
-			return active.Report{}, err
-		}
-		if len(row.GetPartitions()) != len(row.GetEpochs()) {
-			return active.Report{}, fmt.Errorf("%w: %d partitions, %d epochs", errMessage, len(row.GetPartitions()), len(row.GetEpochs()))
-		}
-		for i, partition := range row.GetPartitions() {
-			key := assignment.Key{Topic: topic, Partition: partition}
-			r.known[key] = leadership{row.GetEpochs()[i], unmoved(key)}
-		}
-		for _, location := range row.GetHomes() {
-			key := assignment.Key{Topic: topic, Partition: location.GetPartition()}
-			l, found := r.known[key]
-			if !found {
-				return active.Report{}, fmt.Errorf("%w: partition %d is reported with a volume, but not as led", errMessage, key.Partition)
-			}
-			l.location = assignment.Location{Volume: location.GetVolume(), Copy: location.GetCopy()}
-			r.known[key] = l
-		}
+	changed, err := decodeLed(m.GetLed())
+	if err != nil {
+		return active.Report{}, err
 	}
-	if len(m.GetLost())+len(m.GetLed()) > 0 {
-		r.list()
-	}
+	r.led = persistent.Merge(r.led, lost, changed, compareLed)
 	sizes, err := decodeSizes(m.GetSizes())
 	if err != nil {
 		return active.Report{}, err
@@ -139,15 +100,48 @@ func (r *reports) decode(m *controllerv1.Report) (active.Report, error) {
 		Standby:   assignment.Standby(m.GetStandby()), Probes: mapAll(m.GetProbes(), decodeProbe), Load: r.load,
 		Evidence: decodeEvidence(m.GetEvidence()),
 		Sizes:    sizes,
-		Led:      slices.Clone(r.all), // the controller keeps the slice
+		Led:      r.led,
 	}, nil
 }
 
-func (r *reports) list() {
-	r.all = r.all[:0]
-	for key, l := range r.known {
-		r.all = append(r.all, active.Led{Key: key, Epoch: l.epoch, Location: l.location})
+func decodeLost(rows []*controllerv1.Led) (lost []active.Led, _ error) {
+	for _, row := range rows {
+		topic, err := decodeLedTopic(row)
+		if err != nil {
+			return nil, err
+		}
+		for _, partition := range row.GetPartitions() {
+			lost = append(lost, active.Led{Key: assignment.Key{Topic: topic, Partition: partition}})
+		}
 	}
+	return lost, nil
+}
+
+// decodeLed returns each partition once.
+func decodeLed(rows []*controllerv1.Led) ([]active.Led, error) {
+	byKey := map[assignment.Key]active.Led{}
+	for _, row := range rows {
+		topic, err := decodeLedTopic(row)
+		if err != nil {
+			return nil, err
+		}
+		if len(row.GetPartitions()) != len(row.GetEpochs()) {
+			return nil, fmt.Errorf("%w: %d partitions, %d epochs", errMessage, len(row.GetPartitions()), len(row.GetEpochs()))
+		}
+		for i, partition := range row.GetPartitions() {
+			key := assignment.Key{Topic: topic, Partition: partition}
+			byKey[key] = active.Led{Key: key, Epoch: row.GetEpochs()[i], Location: unmoved(key)}
+		}
+		for _, location := range row.GetHomes() {
+			l, found := byKey[assignment.Key{Topic: topic, Partition: location.GetPartition()}]
+			if !found {
+				return nil, fmt.Errorf("%w: partition %d is reported with a volume, but not as led", errMessage, location.GetPartition())
+			}
+			l.Location = assignment.Location{Volume: location.GetVolume(), Copy: location.GetCopy()}
+			byKey[l.Key] = l
+		}
+	}
+	return slices.Collect(maps.Values(byKey)), nil
 }
 
 func decodeLedTopic(row *controllerv1.Led) (uuid.UUID, error) {
