@@ -23,7 +23,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
-	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -133,10 +132,9 @@ func TestNewLeaderFindsTheDamageOfAnOpenTransaction(t *testing.T) {
 		if err := p.commit(); !errors.Is(err, kerr.ConcurrentTransactions) {
 			p.t.Errorf("the commit gets %v", err)
 		}
-		damaged := func(led *storage.Partition) error { return led.Damage() }
 		found := 0
 		for _, n := range without(p.nodes, p.leader) {
-			found += len(n.parts.Partitions.Failing(damaged))
+			found += len(n.parts.Partitions.Health().Damaged)
 		}
 		if found != 1 {
 			p.t.Errorf("%d partitions report damage", found)

@@ -45,7 +45,7 @@ func (r *reporter) report() active.Report {
 		Draining: leaving || fit.Fault != nil,
 	}
 	if plane, err := o.DataPlane.Get(); err == nil {
-		health := plane.Partitions.Health()
+		health := plane.Partitions.Availability()
 		report.Led, report.Stalled = plane.Partitions.Led(), health.Stalled
 		report.Sizes = o.LedSizes()
 		r.pacer.reported(health.Recovering)

@@ -12,8 +12,8 @@ const (
 )
 
 // reportPacer spaces reports out by the number of takeovers that are still to come. Each report
-// makes the controller and every broker look at all partitions, so one for each takeover would make
-// a start or a failover quadratic. A drain moves few partitions at a time, and keeps its speed.
+// makes the controller and every broker look at the waiting partitions, so one for each takeover would
+// make a start or a failover quadratic. A drain moves few partitions at a time, and keeps its speed.
 type reportPacer struct {
 	notBefore atomic.Pointer[time.Time]
 }

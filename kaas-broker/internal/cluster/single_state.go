@@ -39,7 +39,7 @@ func (s *singleState) Assigned() (partitions, slots int) {
 // Leaderless does not ask the view, which would move each such partition to the front of the
 // takeover queue.
 func (s *singleState) Leaderless() int {
-	return s.options.Catalog.Snapshot().Partitions() - s.partitions.Health().Served
+	return s.options.Catalog.Snapshot().Partitions() - s.partitions.Availability().Served
 }
 
 func (*singleState) BrokerStates() map[assignment.BrokerState]int {

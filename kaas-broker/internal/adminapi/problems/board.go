@@ -106,8 +106,8 @@ func Abridge(all []declare.Problem, limit int) (kept []declare.Problem) {
 // Log logs each damaged partition and each added problem once, however often the broker meets it,
 // until ctx ends. The other problems are logged where they are found.
 func (b *Board) Log(ctx context.Context, logger zerolog.Logger) {
-	// The storage engine starts at about the same time, and also scans all partitions each second.
-	// Half an interval apart, the two scans do not take two cores from requests.
+	// The storage engine starts at about the same time, and also visits the busy partitions each second.
+	// Half an interval apart, the two do not take two cores from requests.
 	select {
 	case <-ctx.Done():
 	case <-time.After(logInterval / 2):

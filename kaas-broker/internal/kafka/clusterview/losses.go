@@ -41,9 +41,8 @@ func (v *View) Follow(next *assignment.Assignment) {
 		v.losses.started = time.Now()
 	}
 	starting := time.Since(v.losses.started) < startTime
-	for _, t := range next.Topics() {
-		was, known := before.Topic(t.ID)
-		if !known || t.State != assignment.Live || was.State != assignment.Live {
+	for was, t := range affected(before, next) {
+		if was == nil || t == nil || t.State != assignment.Live || was.State != assignment.Live {
 			continue
 		}
 		for i := range min(len(t.Partitions), len(was.Partitions)) {

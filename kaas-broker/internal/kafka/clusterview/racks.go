@@ -1,6 +1,7 @@
 package clusterview
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -25,14 +26,16 @@ const neverLed = -2
 type LeaderRacks struct {
 	mu         sync.Mutex
 	assignment *assignment.Assignment
-	snapshot   *consumer.Racks
-	keepUntil  time.Time // known partitions keep their racks until then
-	outdated   bool      // the snapshot may be behind the assignment
+	followed   *assignment.Assignment // the last one whose leaders all partitions have followed
+	racks      consumer.Racks         // changes in place
+	snapshot   *consumer.Racks        // a copy of racks; nil from a change until the next call of Current
+	keepUntil  time.Time              // known partitions keep their racks until then
 }
 
 // NewLeaderRacks returns a tracker that knows no partitions.
 func NewLeaderRacks() *LeaderRacks {
-	return &LeaderRacks{assignment: assignment.Empty(), snapshot: &consumer.Racks{}}
+	empty := assignment.Empty()
+	return &LeaderRacks{assignment: empty, followed: empty, racks: consumer.Racks{Leaders: map[uuid.UUID][]int32{}}}
 }
 
 // Apply takes each new assignment, in order.
@@ -40,12 +43,12 @@ func (r *LeaderRacks) Apply(a *assignment.Assignment) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.catchUp()
-	stable := r.snapshot.Stable
-	if !slices.EqualFunc(r.assignment.Brokers, a.Brokers, sameRole) {
+	before, stable := r.assignment, r.racks.Stable
+	if !slices.EqualFunc(before.Brokers, a.Brokers, sameRole) {
 		stable, r.keepUntil = false, time.Now().Add(rackDelay)
 	}
-	r.assignment, r.outdated = a, true
-	r.update(stable, false)
+	r.assignment = a
+	r.update(before, stable, false)
 }
 
 // Current returns the same snapshot until its content changes.
@@ -53,6 +56,9 @@ func (r *LeaderRacks) Current() *consumer.Racks {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.catchUp()
+	if r.snapshot == nil {
+		r.snapshot = &consumer.Racks{Names: r.racks.Names, Leaders: maps.Clone(r.racks.Leaders), Stable: r.racks.Stable}
+	}
 	return r.snapshot
 }
 
@@ -62,29 +68,36 @@ func sameRole(a, b assignment.Broker) bool {
 }
 
 func (r *LeaderRacks) catchUp() {
-	if !r.outdated || time.Now().Before(r.keepUntil) {
+	if r.followed == r.assignment || time.Now().Before(r.keepUntil) {
 		return
 	}
-	r.outdated = false
-	if r.update(true, true) {
+	if r.update(r.followed, true, true) {
 		r.keepUntil = time.Now().Add(rackDelay)
 	}
+	r.followed = r.assignment
 }
 
-// update adds new partitions and drops deleted ones. With follow, the others get the racks of their
-// current leaders. It reports whether any partition has changed.
-func (r *LeaderRacks) update(stable, follow bool) (changed bool) {
-	old := r.snapshot
-	names, brokers := numberRacks(old.Names, r.assignment.Brokers)
-	leaders := make(map[uuid.UUID][]int32, len(old.Leaders))
-	for _, t := range r.assignment.Topics() {
-		if t.HoldsName() {
-			leaders[t.ID] = topicRacks(t, old.Leaders[t.ID], brokers, follow)
+// update adds the partitions that are new since an earlier assignment, and drops the deleted ones. With
+// follow, the others get the racks of their current leaders. It reports whether any partition has
+// changed.
+func (r *LeaderRacks) update(since *assignment.Assignment, stable, follow bool) (changed bool) {
+	names, brokers := numberRacks(r.racks.Names, r.assignment.Brokers)
+	for was, is := range affected(since, r.assignment) {
+		id := cmp.Or(is, was).ID
+		known, found := r.racks.Leaders[id]
+		if t, exists := r.assignment.Topic(id); exists && t.HoldsName() {
+			racks := topicRacks(t, known, brokers, follow)
+			r.racks.Leaders[id] = racks
+			changed = changed || !found || !slices.Equal(racks, known)
+		} else {
+			delete(r.racks.Leaders, id)
+			changed = changed || found
 		}
 	}
-	changed = !maps.EqualFunc(leaders, old.Leaders, slices.Equal)
-	if changed || stable != old.Stable || len(names) != len(old.Names) {
-		r.snapshot = &consumer.Racks{Names: names, Leaders: leaders, Stable: stable}
+	if changed || stable != r.racks.Stable || len(names) != len(r.racks.Names) {
+		r.racks.Names = names
+		r.racks.Stable = stable
+		r.snapshot = nil
 	}
 	return changed
 }

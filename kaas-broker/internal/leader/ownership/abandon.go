@@ -27,6 +27,7 @@ func (m *Manager) Abandon(ctx context.Context, id uuid.UUID) error {
 	m.mu.Lock()
 	if topic := m.topics[id]; topic != nil {
 		m.dropLocked(topic)
+		m.revisit[id] = true // it may be restored before follow sees the deletion
 	}
 	departed := m.departing[id] // it is also set if Run has dropped the topic first
 	m.mu.Unlock()

@@ -48,9 +48,9 @@ func (m *Manager) unrecorded() []active.Led {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var led []active.Led
-	for k, e := range m.entries {
+	for _, e := range m.reviewLocked() {
 		if e.isUnrecorded() {
-			led = append(led, active.Led{Key: k, Epoch: int32(e.partition.Epoch()), Location: e.leadership.location})
+			led = append(led, e.asLed())
 		}
 	}
 	return led

@@ -50,6 +50,9 @@ type entry struct {
 	restored   *restoration       // the last end with storage.ErrSegmentRestored, or nil
 
 	changed chan struct{} // closed and replaced at each change
+
+	census   *census            // never changes
+	recorded *storage.Partition // the leadership that the census has, or nil
 }
 
 // leadership is one period in which this broker leads a partition. It is created before the
@@ -82,8 +85,8 @@ type taking struct {
 	asking  bool // that leader has not answered yet
 }
 
-func newEntry(k assignment.Key, label string, at place) *entry {
-	return &entry{key: k, label: label, since: time.Now(), place: at, location: at.location(), wanted: true, changed: make(chan struct{})}
+func newEntry(k assignment.Key, label string, at place, c *census) *entry {
+	return &entry{key: k, label: label, since: time.Now(), place: at, location: at.location(), wanted: true, changed: make(chan struct{}), census: c}
 }
 
 // led reports whether the partition is open and its leadership has not ended, as far as is known.
@@ -93,7 +96,11 @@ func (e *entry) led() bool { return e.partition != nil && e.failure == nil }
 func (e *entry) announceLocked() {
 	close(e.changed)
 	e.changed = make(chan struct{})
+	e.unsettleLocked()
 }
+
+// unsettleLocked has the census look at the entry again.
+func (e *entry) unsettleLocked() { e.census.unsettled[e] = struct{}{} }
 
 // endLocked marks the entry as gone, and stops its retry, takeover and move. It returns the entry's
 // partition, which the caller must close, or nil.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
@@ -50,21 +51,40 @@ type Failure struct {
 	Replaced  bool // another leader has fenced it, and no takeover has failed since
 }
 
-// Health checks every partition.
+// Health is Availability, with the damage of the partitions that are served.
 func (m *Manager) Health() Health {
+	awake := m.options.Engine.Awake()
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	h := m.availabilityLocked()
+	for _, e := range m.awakeLocked(awake) {
+		if d := e.damage(); d.Err != nil {
+			h.Damaged = append(h.Damaged, d)
+		}
+	}
+	return h
+}
+
+// Availability counts the partitions, and lists only the damage that keeps one offline. It visits no
+// partition that is simply served.
+func (m *Manager) Availability() Health {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.availabilityLocked()
+}
+
+func (m *Manager) availabilityLocked() Health {
 	var h Health
-	for k, e := range m.entries {
+	for _, e := range m.reviewLocked() {
 		counts := &h.Counts
-		if k.IsSlot() {
+		if e.key.IsSlot() {
 			counts = &h.Slots
 		}
 		counts.add(e)
 		if errors.Is(e.failure, volumes.ErrOffline) {
 			h.Offline++
 		}
-		if d := e.damage(); d.Err != nil {
+		if d := e.damage(); d.Err != nil && !e.led() {
 			h.Damaged = append(h.Damaged, d)
 		}
 		// A takeover that is measuring shows that the file system answers again. The failure of the
@@ -75,8 +95,10 @@ func (m *Manager) Health() Health {
 		}
 		h.Stalled = h.Stalled || errors.Is(e.failure, storage.ErrStalled) || errors.Is(e.failure, context.DeadlineExceeded)
 	}
-	h.sort()
-	h.Slots.sort()
+	led := m.census.led
+	slots := sort.Search(len(led), func(i int) bool { return !led[i].IsSlot() })
+	h.finish(len(led) - slots)
+	h.Slots.finish(slots)
 	return h
 }
 
@@ -113,8 +135,8 @@ func damageOf(err error) error {
 	}
 }
 
+// add counts an entry unless it is served.
 func (c *Counts) add(e *entry) {
-	c.Assigned++
 	switch {
 	case errors.Is(e.failure, storage.ErrClosed): // this broker has closed it, as for a move
 		c.Recovering++
@@ -124,12 +146,12 @@ func (c *Counts) add(e *entry) {
 		c.Failed = append(c.Failed, Failure{Partition: e.label, Reason: e.failure.Error(), Key: e.key, Err: e.failure, Replaced: replaced})
 	case e.partition == nil:
 		c.Recovering++
-	default:
-		c.Served++
 	}
 }
 
-func (c *Counts) sort() {
+func (c *Counts) finish(served int) {
+	c.Served = served
+	c.Assigned = served + c.Recovering + len(c.Failed)
 	slices.SortFunc(c.Failed, func(a, b Failure) int { return cmp.Compare(a.Partition, b.Partition) })
 }
 
@@ -155,8 +177,8 @@ const restoredFor = time.Hour
 func (m *Manager) Restored() (all []Failure) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, e := range m.entries {
-		if r := e.restored; r != nil && time.Since(r.at) < restoredFor {
+	for _, e := range m.reviewLocked() {
+		if r := e.restored; e.wasRestored() {
 			all = append(all, Failure{Key: e.key, Err: r.err, Partition: e.label, Reason: r.err.Error()})
 		}
 	}

@@ -1,6 +1,10 @@
 package ownership
 
 import (
+	"iter"
+	"maps"
+	"slices"
+
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -24,21 +28,22 @@ type Leading struct {
 func (m *Manager) Leading() []Leading {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.appendLeadingLocked(make([]Leading, 0, len(m.entries)), func(*storage.Partition) bool { return true })
+	return leadingOf(maps.Values(m.entries), len(m.entries))
 }
 
-// Failing is like Leading, but lists only the partitions for which errorOf returns an error, and
-// allocates nothing for the others. errorOf runs with the manager's mutex held, so it must not
-// block.
-func (m *Manager) Failing(errorOf func(*storage.Partition) error) []Leading {
+// Awake is like Leading, but leaves out the dormant partitions; see storage.Engine.Awake.
+func (m *Manager) Awake() []Leading {
+	awake := m.options.Engine.Awake()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.appendLeadingLocked(nil, func(p *storage.Partition) bool { return errorOf(p) != nil })
+	entries := m.awakeLocked(awake)
+	return leadingOf(slices.Values(entries), len(entries))
 }
 
-func (m *Manager) appendLeadingLocked(led []Leading, wanted func(*storage.Partition) bool) []Leading {
-	for _, e := range m.entries {
-		if at, is := e.place.(topicPlace); is && e.led() && wanted(e.partition) {
+func leadingOf(entries iter.Seq[*entry], count int) []Leading {
+	led := make([]Leading, 0, count)
+	for e := range entries {
+		if at, is := e.place.(topicPlace); is && e.led() {
 			led = append(led, Leading{Topic: at.topic.Name, TopicID: at.topic.ID, Index: at.index, Partition: e.partition})
 		}
 	}

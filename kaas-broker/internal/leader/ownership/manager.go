@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -150,6 +152,9 @@ type Manager struct {
 	pacingEnds   time.Time // when handovers stop waiting for turns, or zero; see LimitPacing
 	entries      map[assignment.Key]*entry
 	topics       map[uuid.UUID]*catalog.Topic
+	census       *census
+	followed     *catalog.Snapshot           // in the last call of follow
+	revisit      map[uuid.UUID]bool          // topics that gained or lost entries since, outside of follow
 	departing    map[uuid.UUID]chan struct{} // topics whose files are being closed; see depart
 	unbinding    map[uuid.UUID]chan struct{} // topics whose partitions are not abandoned yet; see giveUp
 	arrived      chan struct{}               // closed and replaced when a slot gets an entry
@@ -181,6 +186,9 @@ func New(o Options) *Manager {
 		options:      o,
 		entries:      make(map[assignment.Key]*entry),
 		topics:       make(map[uuid.UUID]*catalog.Topic),
+		census:       newCensus(),
+		followed:     &catalog.Snapshot{},
+		revisit:      make(map[uuid.UUID]bool),
 		departing:    make(map[uuid.UUID]chan struct{}),
 		unbinding:    make(map[uuid.UUID]chan struct{}),
 		arrived:      make(chan struct{}),
@@ -230,18 +238,52 @@ func (m *Manager) follow() {
 	m.adoptSlotsLocked()
 	// Read under mu: an older snapshot would bring back a topic that Abandon has dropped meanwhile.
 	s := m.options.Catalog.Snapshot()
-	for id, topic := range m.topics {
-		if _, still := s.ByID(id); !still {
-			m.dropLocked(topic)
+	var topics []*catalog.Topic
+	for id := range m.takeDueLocked(s) {
+		if topic, exists := s.ByID(id); exists {
+			topics = append(topics, topic)
+		} else if dropped := m.topics[id]; dropped != nil {
+			m.dropLocked(dropped)
 		}
 	}
-	// An unchanged topic keeps its pointer, and is skipped. With a plan, none can be skipped, because
-	// its partitions may have been reassigned.
-	for _, topic := range s.Topics() {
+	slices.SortFunc(topics, func(a, b *catalog.Topic) int { return strings.Compare(a.Name, b.Name) })
+	for _, topic := range topics {
 		if m.topics[topic.ID] != topic || m.options.Plan != nil {
 			m.adoptLocked(topic)
 		}
 	}
+}
+
+// takeDueLocked returns the topics that follow must look at: those that have changed in the catalog or
+// in the plan since its last call, and those with unsettled entries.
+func (m *Manager) takeDueLocked(s *catalog.Snapshot) map[uuid.UUID]bool {
+	due := m.revisit
+	m.revisit = map[uuid.UUID]bool{}
+	for before, after := range s.Changes(m.followed) {
+		if before != nil {
+			due[before.ID] = true
+		}
+		if after != nil {
+			due[after.ID] = true
+		}
+	}
+	m.followed = s
+	if m.options.Plan == nil {
+		return due
+	}
+	changed, all := m.options.Plan.TakeChanges()
+	for _, id := range changed {
+		due[id] = true
+	}
+	if all {
+		for _, topic := range s.Topics() {
+			due[topic.ID] = true
+		}
+	}
+	for _, e := range m.reviewLocked() {
+		due[e.key.Topic] = true
+	}
+	return due
 }
 
 // adoptLocked records a topic, and steers each of its partitions. To steer is to make an entry
@@ -324,6 +366,7 @@ func (m *Manager) entryLocked(topic *catalog.Topic, index int32) (*entry, error)
 	if m.topics[topic.ID] != current {
 		// All its partitions need their entries now, because follow skips a topic that is adopted.
 		m.adoptLocked(current)
+		m.revisit[topic.ID] = true
 	}
 	e := m.steerLocked(k, func() string { return labelOf(topic, index) }, m.placeOf(current, index))
 	if e == nil {

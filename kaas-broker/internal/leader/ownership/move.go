@@ -86,11 +86,11 @@ func (m *Manager) Moves() []Move {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var moves []Move
-	for k, e := range m.entries {
+	for _, e := range m.reviewLocked() {
 		if e.move.to == "" || e.partition == nil {
 			continue
 		}
-		one := Move{Topic: k.Topic, Partition: k.Partition, From: e.location.Volume, To: e.move.to, Total: e.partition.Size(), Failure: e.move.failure}
+		one := Move{Topic: e.key.Topic, Partition: e.key.Partition, From: e.location.Volume, To: e.move.to, Total: e.partition.Size(), Failure: e.move.failure}
 		if a := e.move.attempt; a != nil {
 			one.Copied = a.copied.Load()
 			one.Total = max(a.total.Load(), one.Total)

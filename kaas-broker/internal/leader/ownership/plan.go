@@ -11,7 +11,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-controller/active"
+	"github.com/google/uuid"
+
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
@@ -32,6 +33,9 @@ type Plan interface {
 	Outdated(k assignment.Key, epoch int32) bool
 	// Watch sends to ch after each change of the plan, without blocking.
 	Watch(ch chan<- struct{}) (stop func())
+	// TakeChanges returns the topics whose part of the plan has changed since its last call. With all,
+	// any topic may have. Changes of slots are left out. It never blocks.
+	TakeChanges() (topics []uuid.UUID, all bool)
 	// Vacate asks the current leader, if there is one, to hand a partition over. It returns after
 	// the handover, or when the takeover should proceed without one. asked reports whether there
 	// was a leader to ask, whatever it answered.
@@ -65,7 +69,8 @@ func (m *Manager) steerLocked(k assignment.Key, label func() string, at place) *
 	e := m.entries[k]
 	switch {
 	case e == nil && shall:
-		e = newEntry(k, label(), at)
+		e = newEntry(k, label(), at, m.census)
+		e.unsettleLocked()
 		m.entries[k] = e
 		if m.options.Plan != nil {
 			e.load = m.options.Plan.Load(k)
@@ -78,6 +83,7 @@ func (m *Manager) steerLocked(k assignment.Key, label func() string, at place) *
 		return nil
 	default:
 		// The partition is assigned to this broker, or is still led or being taken over here.
+		e.unsettleLocked()
 		e.wanted = shall
 		if e.place != at {
 			configureLocked(e, at)
@@ -179,6 +185,7 @@ func (m *Manager) Release(ctx context.Context, k assignment.Key, epoch storage.E
 		return fmt.Errorf("release at epoch %d: %w", epoch, ErrElsewhere)
 	}
 	delete(m.entries, k)
+	m.revisit[k.Topic] = true // the plan may have given the partition back meanwhile
 	moving := e.move.attempt
 	p := e.endLocked(ErrElsewhere)
 	m.work.Add(1) // Shutdown waits
@@ -236,24 +243,6 @@ func (m *Manager) awaitPlan(ctx context.Context, done func() bool) error {
 		}
 	}
 	return nil
-}
-
-// Led lists everything that this broker leads, for the controller.
-func (m *Manager) Led() []active.Led {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	var led []active.Led
-	for k, e := range m.entries {
-		if !e.led() {
-			continue
-		}
-		one := active.Led{Key: k, Epoch: int32(e.partition.Epoch())}
-		if !k.IsSlot() {
-			one.Location = e.leadership.location
-		}
-		led = append(led, one)
-	}
-	return led
 }
 
 // Own returns the epoch of this broker's newest leadership of a partition, or -1 if none is known.

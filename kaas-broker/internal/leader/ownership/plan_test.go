@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/google/uuid"
+
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
@@ -31,11 +33,14 @@ type plan struct {
 	leaderless bool            // Vacate finds no leader to ask
 	loads      map[int32]int64 // by partition number
 	watchers   []chan<- struct{}
+	changed    []uuid.UUID // by assign, since the last TakeChanges
+	lookups    int         // calls of Shall
 }
 
 func (p *plan) Shall(k assignment.Key) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.lookups++
 	return p.mine[k]
 }
 
@@ -48,6 +53,13 @@ func (p *plan) Epoch(assignment.Key) int32 {
 func (p *plan) Load(k assignment.Key) int64 { return p.loads[k.Partition] }
 
 func (*plan) Outdated(assignment.Key, int32) bool { return false }
+
+func (p *plan) TakeChanges() (topics []uuid.UUID, all bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	topics, p.changed = p.changed, nil
+	return topics, false
+}
 
 func (p *plan) Watch(ch chan<- struct{}) (stop func()) {
 	p.mu.Lock()
@@ -82,6 +94,7 @@ func (p *plan) AwaitLeader(context.Context, assignment.Key) error { return nil }
 func (p *plan) assign(k assignment.Key, mine bool) {
 	p.mu.Lock()
 	p.mine[k] = mine
+	p.changed = append(p.changed, k.Topic)
 	for _, ch := range p.watchers {
 		select {
 		case ch <- struct{}{}:

@@ -67,6 +67,8 @@ type Placement struct {
 	fenced  atomic.Pointer[assignment.Assignment] // the last in which this broker was fenced, or nil
 	elected atomic.Pointer[election]              // the last that this broker saw, or nil
 
+	changedTopics changedTopics
+
 	mu       sync.Mutex // held while an assignment is applied
 	watchers map[*watcher]struct{}
 	changed  chan struct{} // closed and replaced at each change
@@ -97,14 +99,18 @@ func (p *Placement) Apply(a *assignment.Assignment) {
 	if a.Compare(p.Current().Version) <= 0 {
 		return
 	}
-	if self, known := a.Broker(p.options.Node); !known || self.State == assignment.Fenced {
+	self, known := a.Broker(p.options.Node)
+	fenced := !known || self.State == assignment.Fenced
+	if fenced {
 		p.fenced.Store(a)
 	}
-	if before := p.Current(); before.Epoch != a.Epoch {
+	before := p.Current()
+	if before.Epoch != a.Epoch {
 		p.elected.Store(&election{time.Now(), before})
 	}
 	p.options.Apply(a)
 	p.current.Store(a)
+	p.changedTopics.note(before, a, fenced)
 	p.options.Changes.Notify()
 	close(p.changed)
 	p.changed = make(chan struct{})

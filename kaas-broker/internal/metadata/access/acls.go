@@ -14,7 +14,6 @@ import (
 // authorized. All methods but Apply are safe for concurrent use.
 type ACLs struct {
 	enabled bool
-	options auth.RulesOptions
 	indexed []auth.Rule // the rules in index
 	index   atomic.Pointer[auth.Rules]
 }
@@ -26,8 +25,8 @@ func SuperUsers(c config.Authorization) []string {
 
 // NewACLs starts without any ACL.
 func NewACLs(c config.Authorization) *ACLs {
-	a := &ACLs{enabled: c.Enabled, options: auth.RulesOptions{SuperUsers: SuperUsers(c), AllowUnruled: c.AllowUnruled}}
-	a.index.Store(auth.NewRules(nil, a.options))
+	a := &ACLs{enabled: c.Enabled}
+	a.index.Store(auth.NewRules(nil, auth.RulesOptions{SuperUsers: SuperUsers(c), AllowUnruled: c.AllowUnruled}))
 	return a
 }
 
@@ -36,8 +35,8 @@ func (a *ACLs) Apply(p *policy.Policy) {
 	if slices.Equal(a.indexed, p.Rules) {
 		return
 	}
+	a.index.Store(a.index.Load().Replace(a.indexed, p.Rules))
 	a.indexed = p.Rules
-	a.index.Store(auth.NewRules(p.Rules, a.options))
 }
 
 // Authorizer returns a, or nil if authorization is disabled.

@@ -21,7 +21,7 @@ type watcher struct{ notify chan<- struct{} }
 // New returns an empty catalog.
 func New() *Catalog {
 	c := &Catalog{watchers: map[*watcher]struct{}{}}
-	c.current.Store(empty())
+	c.current.Store(&Snapshot{})
 	return c
 }
 

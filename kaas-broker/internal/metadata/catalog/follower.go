@@ -39,22 +39,22 @@ func (f *Follower) Apply(a *assignment.Assignment) {
 	shown := f.catalog.Snapshot()
 	var put, replaced []*Topic
 	var removed []string
-	named := map[string]bool{}
-	for _, t := range a.Topics() {
-		if t.State != assignment.Live {
-			if topic, was := shown.Advertised().ByID(t.ID); was && t.State == assignment.Making {
-				replaced = append(replaced, topic)
-			}
+	for _, t := range a.NotLive() {
+		if t.State != assignment.Making {
 			continue
 		}
-		named[t.Name] = true
-		if before, known := f.applied.Topic(t.ID); !known || differ(before, t) {
-			put = append(put, f.topic(t))
+		if topic, was := shown.Advertised().ByID(t.ID); was {
+			replaced = append(replaced, topic)
 		}
 	}
-	for _, t := range f.applied.Topics() {
-		if t.State == assignment.Live && !named[t.Name] {
-			removed = append(removed, t.Name)
+	for before, after := range a.Changes(f.applied) {
+		switch {
+		case isLive(after):
+			if before == nil || differ(before, after) {
+				put = append(put, f.topic(after))
+			}
+		case isLive(before):
+			removed = append(removed, before.Name) // a namesake in put replaces it nevertheless
 		}
 	}
 	f.applied = a
@@ -97,13 +97,15 @@ func (f *Follower) Assignment() *assignment.Assignment {
 // SoftDeleted returns the ids of the deleted topics that can still return.
 func (f *Follower) SoftDeleted() map[uuid.UUID]bool {
 	ids := map[uuid.UUID]bool{}
-	for _, t := range f.Assignment().Topics() {
+	for _, t := range f.Assignment().NotLive() {
 		if t.State == assignment.SoftDeleted {
 			ids[t.ID] = true
 		}
 	}
 	return ids
 }
+
+func isLive(t *assignment.Topic) bool { return t != nil && t.State == assignment.Live }
 
 // differ reports whether there is a difference beside the leaders.
 func differ(before, now *assignment.Topic) bool {

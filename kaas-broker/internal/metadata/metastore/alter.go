@@ -191,7 +191,7 @@ func (s *Store) AlterConfigs(ctx context.Context, alterations []Alteration, vali
 	all := make([]Outcome, len(alterations))
 	ids := make([]uuid.UUID, len(alterations))
 	err := s.change(ctx, func(draft *assignment.Draft) error {
-		configs := configTotal{store: s, draft: draft}
+		configs := configTotal{store: s, bytes: s.totalsOf(draft).configBytes}
 		for i, a := range alterations {
 			next, err := s.altered(draft, a, &configs)
 			all[i].Err = err

@@ -3,6 +3,7 @@ package metastore
 import (
 	"cmp"
 	"fmt"
+	"maps"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/affinity"
@@ -13,23 +14,26 @@ import (
 type checks struct {
 	store  *Store
 	draft  *assignment.Draft
-	total  int               // partitions of all topics
-	load   affinity.Load     // the same by volume
-	folded map[string]string // topic name by catalog.Fold of it
+	before *totals // of the draft, before the request
 
-	byPrefix map[string]int // partitions by the prefix of their declare.TopicLimit
-	configs  configTotal
+	// These include the topics of the request.
+	total   int           // partitions of all topics
+	load    affinity.Load // the same by volume
+	configs configTotal
+	// These have only the changes of the request.
+	folded   map[string]string // topic name by catalog.Fold of it; empty for a freed name
+	byPrefix map[string]int    // partitions by the prefix of their declare.TopicLimit
+
+	beforeByPrefix map[string]int // see partitionsBefore
 }
 
 func (s *Store) checksOf(draft *assignment.Draft) *checks {
-	c := &checks{store: s, draft: draft, load: affinity.Load{}, folded: map[string]string{}, byPrefix: map[string]int{}}
-	c.configs = configTotal{store: s, draft: draft}
-	for _, t := range draft.Topics() {
-		if t.HoldsName() {
-			c.count(t)
-		}
+	before := s.totalsOf(draft)
+	return &checks{
+		store: s, draft: draft, before: before,
+		total: before.partitions, load: maps.Clone(before.load), configs: configTotal{store: s, bytes: before.configBytes},
+		folded: map[string]string{}, byPrefix: map[string]int{}, beforeByPrefix: map[string]int{},
 	}
-	return c
 }
 
 // count adds the partitions and the name of a topic.
@@ -47,7 +51,7 @@ func (c *checks) discount(t *assignment.Topic) {
 	for i := range t.Partitions {
 		c.load[t.Partitions[i].Location().Volume]--
 	}
-	delete(c.folded, catalog.Fold(t.Name))
+	c.folded[catalog.Fold(t.Name)] = ""
 }
 
 // newTopic validates a new topic, and counts it if it is valid.
@@ -79,10 +83,14 @@ func (c *checks) name(name string) error {
 	if err := catalog.ValidateName(name); err != nil {
 		return err
 	}
-	switch other, taken := c.folded[catalog.Fold(name)]; {
-	case !taken:
+	other, changed := c.folded[catalog.Fold(name)]
+	if !changed {
+		other = c.before.holderOf(name)
+	}
+	switch other {
+	case "":
 		return nil
-	case other == name:
+	case name:
 		return fmt.Errorf("%w: %s", ErrTopicExists, name)
 	default:
 		return fmt.Errorf("%w: %s and %s", ErrCollision, name, other)

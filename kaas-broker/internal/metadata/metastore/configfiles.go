@@ -19,12 +19,11 @@ import (
 // from topic to topic slowly, so that it does not delay other disk I/O. The next call
 // repeats the writes that have failed, if their volumes are online.
 func (s *Store) writeConfigs(ctx context.Context, a *assignment.Assignment) {
-	for _, t := range a.Topics() {
-		known := s.files[t.ID]
-		if t.State != assignment.Live || known.topic == t && !slices.ContainsFunc(known.unwritten, s.isOpen) || ctx.Err() != nil {
-			continue
+	for _, t := range s.files.due(a, s.isOpen) {
+		if ctx.Err() != nil {
+			return // Run ends
 		}
-		now := shown{topic: t}
+		known, now := s.files.shown[t.ID], shown{topic: t}
 		var failed error
 		for _, name := range volumesOf(t) {
 			if known.has(t.Config, name) {
@@ -35,14 +34,48 @@ func (s *Store) writeConfigs(ctx context.Context, a *assignment.Assignment) {
 				continue
 			}
 			now.unwritten = append(now.unwritten, name)
+			s.files.incomplete[t.ID] = true
 			if !errors.Is(err, volumes.ErrOffline) && !errors.Is(err, volumes.ErrUnknown) {
 				failed = errors.Join(failed, err)
 			}
 		}
-		s.files[t.ID] = now
+		s.files.shown[t.ID] = now
 		s.note(ctx, t, "its configuration could not be written beside its data", failed)
 	}
-	maps.DeleteFunc(s.files, func(id uuid.UUID, _ shown) bool { _, still := a.Topic(id); return !still })
+}
+
+// configFiles tracks which configurations the directories of the topics have.
+type configFiles struct {
+	seen       *assignment.Assignment // in the last call of due
+	shown      map[uuid.UUID]shown
+	incomplete map[uuid.UUID]bool // the topics that have unwritten volumes
+}
+
+func newConfigFiles() configFiles {
+	return configFiles{seen: assignment.Empty(), shown: map[uuid.UUID]shown{}, incomplete: map[uuid.UUID]bool{}}
+}
+
+// due returns the live topics that have changed since the last call, or whose failed writes can be
+// repeated.
+func (f *configFiles) due(a *assignment.Assignment, isOpen func(volume string) bool) (topics []*assignment.Topic) {
+	for before, after := range a.Changes(f.seen) {
+		if before != nil {
+			delete(f.incomplete, before.ID)
+		}
+		if after == nil {
+			delete(f.shown, before.ID)
+		} else if after.State == assignment.Live {
+			topics = append(topics, after)
+		}
+	}
+	f.seen = a
+	for id := range f.incomplete {
+		if known := f.shown[id]; slices.ContainsFunc(known.unwritten, isOpen) {
+			delete(f.incomplete, id)
+			topics = append(topics, known.topic)
+		}
+	}
+	return topics
 }
 
 // shown is the configuration of a topic that its directories have. The zero value: none is known.

@@ -161,7 +161,7 @@ func merge(config map[string]string, former, now *assignment.Declaration) map[st
 
 // outlived reports whether an object has declared a topic that a client has deleted since.
 func outlived(draft *assignment.Draft, uid string) bool {
-	return uid != "" && slices.ContainsFunc(draft.Topics(), func(t *assignment.Topic) bool {
+	return uid != "" && slices.ContainsFunc(draft.Result().NotLive(), func(t *assignment.Topic) bool {
 		return isDeleted(t) && t.Declared != nil && t.Declared.UID == uid
 	})
 }

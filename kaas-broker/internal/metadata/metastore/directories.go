@@ -124,7 +124,7 @@ func (s *Store) raiseFloorFor(ctx context.Context, all []building) error {
 	for _, b := range all {
 		names[b.Name] = true
 	}
-	for _, t := range s.options.Assignments.Current().Topics() {
+	for _, t := range s.options.Assignments.Current().NotLive() {
 		if t.HoldsName() || !t.Cleared.IsZero() || !names[t.Name] {
 			continue
 		}

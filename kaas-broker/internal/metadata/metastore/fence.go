@@ -31,7 +31,7 @@ func (s *Store) fenceDeleted(ctx context.Context, successors ...topicdir.Topic) 
 		successorOf[t.Name] = i
 	}
 	var deleted []*assignment.Topic
-	for _, t := range s.options.Assignments.Current().Topics() {
+	for _, t := range s.options.Assignments.Current().NotLive() {
 		i, reused := successorOf[t.Name]
 		if !reused || t.ID == successors[i].ID || !isDeleted(t) || !t.Cleared.IsZero() {
 			continue

@@ -97,7 +97,7 @@ func (s *Store) firstToGo(ctx context.Context, a *assignment.Assignment, now tim
 // there is none, or when space is about to be freed.
 func (s *Store) firstOn(a *assignment.Assignment, volume string) *assignment.Topic {
 	var first *assignment.Topic
-	for _, t := range a.Topics() {
+	for _, t := range a.NotLive() {
 		softDeleted := isPurgeable(t) && (first == nil || t.KeepFor < first.KeepFor)
 		going := t.State == assignment.Deleting && t.Cleared.IsZero()
 		if !softDeleted && !going || !slices.Contains(volumesOf(t), volume) {
@@ -157,7 +157,7 @@ func (c countdown) step(termStart time.Time) time.Duration {
 func (s *Store) expireSoftDeleted(ctx context.Context, a *assignment.Assignment, now time.Time) time.Duration {
 	next, due := clearedAge, false
 	countdowns := make(map[uuid.UUID]countdown)
-	for _, t := range a.Topics() {
+	for _, t := range a.NotLive() {
 		if !expires(t) {
 			continue
 		}

@@ -1,6 +1,7 @@
 package metastore
 
 import (
+	"slices"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -31,6 +32,9 @@ type seenLimit struct {
 // observeLimits notes the byte limits that have changed, and returns the time until the next one
 // may purge topics.
 func (s *Store) observeLimits(a *assignment.Assignment, now time.Time) time.Duration {
+	if s.options.TopicLimit == nil {
+		return clearedAge
+	}
 	next, seen := clearedAge, map[string]seenLimit{}
 	for _, t := range a.Topics() {
 		limit := s.limitOf(t.Name)
@@ -62,6 +66,9 @@ type prefixUsage struct {
 
 // firstOverLimit returns a soft-deleted topic that its prefix has no room for, or nil.
 func (s *Store) firstOverLimit(a *assignment.Assignment, now time.Time) *assignment.Topic {
+	if s.options.TopicLimit == nil || !slices.ContainsFunc(a.NotLive(), isPurgeable) {
+		return nil
+	}
 	var u prefixUsage
 	for _, t := range a.Topics() { // by name, so those of a prefix are adjacent
 		if limit := s.limitOf(t.Name); limit.Prefix != u.limit.Prefix {

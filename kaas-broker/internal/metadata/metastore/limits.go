@@ -2,8 +2,11 @@ package metastore
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/affinity"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
@@ -24,12 +27,33 @@ func (c *checks) add(topic string, partitions int) {
 // prefixLimit checks new partitions of a topic, together with the existing ones of its prefix.
 func (c *checks) prefixLimit(topic string, more int32) error {
 	limit := c.store.limitOf(topic)
-	if present := c.byPrefix[limit.Prefix]; limit.Prefix != "" && present+int(more) > limit.MaxPartitions {
+	if limit.Prefix == "" {
+		return nil
+	}
+	if present := c.partitionsBefore(limit.Prefix) + c.byPrefix[limit.Prefix]; present+int(more) > limit.MaxPartitions {
 		return &declare.ReasonError{Sentinel: ErrPartitionLimit, Reason: fmt.Errorf(
 			"the topics that begin with %s have %d partitions, and %d more would exceed their limit of %d",
 			limit.Prefix, present, more, limit.MaxPartitions)}
 	}
 	return nil
+}
+
+// partitionsBefore counts the partitions that a prefix had before the request. The prefixes can
+// change at any time, so the result is kept only for the request.
+func (c *checks) partitionsBefore(prefix string) int {
+	count, known := c.beforeByPrefix[prefix]
+	if known {
+		return count
+	}
+	topics := c.before.of.Topics()
+	i, _ := slices.BinarySearchFunc(topics, prefix, func(t *assignment.Topic, name string) int { return strings.Compare(t.Name, name) })
+	for ; i < len(topics) && strings.HasPrefix(topics[i].Name, prefix); i++ {
+		if t := topics[i]; t.HoldsName() && c.store.limitOf(t.Name).Prefix == prefix {
+			count += len(t.Partitions)
+		}
+	}
+	c.beforeByPrefix[prefix] = count
+	return count
 }
 
 // checkReserved keeps a topic with limits from gaining a reserved volume. former is nil for a new

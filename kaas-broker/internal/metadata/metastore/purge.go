@@ -91,7 +91,7 @@ func (s *Store) runPurges(ctx context.Context) {
 func (s *Store) purgeDue(ctx context.Context) bool {
 	defer s.notify()
 	complete := true
-	for _, t := range s.options.Assignments.Current().Topics() {
+	for _, t := range s.options.Assignments.Current().NotLive() {
 		due := t.State == assignment.Deleting && !t.Cleared.IsZero() && s.untilPurge(t, time.Now()) <= 0
 		if _, done := s.purges.done.Load(t.ID); done || !due {
 			continue

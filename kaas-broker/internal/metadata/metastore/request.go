@@ -31,7 +31,7 @@ func deletedSince(draft *assignment.Draft, request string) map[string]bool {
 		return nil
 	}
 	names := map[string]bool{}
-	for _, row := range draft.Topics() {
+	for _, row := range draft.Result().NotLive() {
 		if row.Maker == request {
 			names[row.Name] = true
 		}
@@ -74,7 +74,7 @@ func (s *Store) Deleted(ctx context.Context, name string, id uuid.UUID) (uuid.UU
 	if request == "" {
 		return uuid.Nil, false
 	}
-	for _, row := range s.options.Assignments.Current().Topics() {
+	for _, row := range s.options.Assignments.Current().NotLive() {
 		if row.Request == request && isDeleted(row) && (row.ID == id || id == uuid.Nil && row.Name == name) {
 			return row.ID, true
 		}

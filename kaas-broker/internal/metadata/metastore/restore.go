@@ -206,7 +206,7 @@ func (a *Access) SoftDeleted() (topics []adminapi.DeletedTopic, known bool) {
 func (s *Store) SoftDeleted() (topics []adminapi.DeletedTopic, known bool) {
 	topics = []adminapi.DeletedTopic{}
 	now := time.Now()
-	for _, t := range s.options.Assignments.Current().Topics() {
+	for _, t := range s.options.Assignments.Current().NotLive() {
 		if t.State == assignment.SoftDeleted {
 			c := s.countdownOf(t, now)
 			left := c.timeLeft(now).Round(time.Second)

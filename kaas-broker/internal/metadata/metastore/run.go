@@ -76,7 +76,7 @@ func (s *Store) Run(ctx context.Context) error {
 
 // adopt makes the topics that an earlier controller has left as "making" due at once.
 func (s *Store) adopt() {
-	for _, t := range s.options.Assignments.Current().Topics() {
+	for _, t := range s.options.Assignments.Current().NotLive() {
 		if t.State == assignment.Making {
 			s.retryAt[chore{t.ID, t.State}] = attempt{}
 		}
@@ -105,12 +105,15 @@ func (s *Store) pass(ctx context.Context) time.Duration {
 	}
 	var orphans, deleted, cleared, restored []*assignment.Topic
 	a := s.options.Assignments.Current()
-	for _, t := range a.Topics() {
+	for _, t := range a.Mirrored() {
+		if s.outlivesMirror(t) && due(t, 0) {
+			restored = append(restored, t)
+		}
+	}
+	for _, t := range a.NotLive() {
 		switch {
 		case t.State == assignment.Making && due(t, orphanAge):
 			orphans = append(orphans, t)
-		case s.outlivesMirror(t) && due(t, 0):
-			restored = append(restored, t)
 		case t.State == assignment.Deleting && t.Cleared.IsZero() && due(t, 0):
 			deleted = append(deleted, t)
 		case t.State == assignment.Deleting && !t.Cleared.IsZero():

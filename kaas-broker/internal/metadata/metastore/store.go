@@ -101,12 +101,13 @@ type Store struct {
 	interrupted interrupted
 	builders    builders
 	purges      purges
+	totals      atomic.Pointer[totals] // the last result of totalsOf
 	// retryAt is when a topic's failed chore is retried; only Run uses it.
 	retryAt map[chore]attempt
 	// troubles are the problems of chores that have failed; only Run uses it.
 	troubles map[chore]Problem
 	// files are the configurations that the topics' directories show; only Run uses it.
-	files map[uuid.UUID]shown
+	files configFiles
 	// countdowns are those of the soft-deleted topics; only Run replaces the map.
 	countdowns atomic.Pointer[map[uuid.UUID]countdown]
 	began      time.Time
@@ -133,7 +134,7 @@ func New(o Options) *Store {
 	}
 	return &Store{
 		options: o, wake: make(chan struct{}, 1), interrupted: interrupted{wake: make(chan struct{}, 1)},
-		retryAt: map[chore]attempt{}, troubles: map[chore]Problem{}, files: map[uuid.UUID]shown{},
+		retryAt: map[chore]attempt{}, troubles: map[chore]Problem{}, files: newConfigFiles(),
 		fullSince: map[string]time.Time{}, began: time.Now(), purges: purges{wake: make(chan struct{}, 1)},
 	}
 }

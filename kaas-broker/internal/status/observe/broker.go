@@ -7,6 +7,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/limits"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/memo"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/traffic"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
@@ -20,6 +21,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/recordend"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
@@ -63,18 +65,38 @@ type Broker struct {
 
 	recordEnds recordend.Tracker
 
+	// These would visit all partitions for each probe.
+	assigned      memo.Last[layout, assignedCounts]
+	withoutLeader memo.Last[layout, []assignment.Key]
+
 	grace   gracePeriods
 	sampled atomic.Pointer[findings] // see Sample
 
 	snapshotAdvice atomic.Pointer[map[string]string] // by volume; see sampler.sampleSnapshots
 }
 
+// layout changes whenever a partition appears, goes, is reassigned or changes its leader.
+type layout struct {
+	topics     *catalog.Snapshot
+	assignment assignment.Version
+	led        uint64
+}
+
+func (b *Broker) layout() layout {
+	return layout{b.Catalog.Snapshot(), b.Cluster.Assignment().Version, b.Partitions.Generation()}
+}
+
+type assignedCounts struct{ partitions, slots int }
+
 // partitionHealth counts all assigned partitions and slots, including those that the manager has not
-// looked at yet.
+// looked at yet. Its damage is only that of offline partitions.
 func (b *Broker) partitionHealth() ownership.Health {
-	h := b.Partitions.Health()
-	partitions, slots := b.Cluster.Assigned()
-	h.Counts, h.Slots = withAssigned(h.Counts, partitions), withAssigned(h.Slots, slots)
+	h := b.Partitions.Availability()
+	assigned := b.assigned.Get(b.layout(), func() (c assignedCounts) {
+		c.partitions, c.slots = b.Cluster.Assigned()
+		return c
+	})
+	h.Counts, h.Slots = withAssigned(h.Counts, assigned.partitions), withAssigned(h.Slots, assigned.slots)
 	return h
 }
 

@@ -50,7 +50,7 @@ func (b *Broker) leadershipProblems(h *ownership.Health) (f findings) {
 	}
 	partitions, unexplained := 0, false
 	var slots []int32
-	for _, k := range g.leaderless.lasting(b.leaderless(), leaderGrace) {
+	for _, k := range g.leaderless.lasting(b.withoutLeader.Get(b.layout(), b.leaderless), leaderGrace) {
 		if !k.IsSlot() {
 			partitions, unexplained = partitions+1, unexplained || !listed[k]
 		} else if !listed[k] {

@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
@@ -8,15 +9,7 @@ import (
 // repairProblems lists what a repair, by a command or by a leader, has left to the operator.
 func (b *Broker) repairProblems() (f findings) {
 	topics := b.Catalog.Snapshot()
-	for _, t := range topics.Topics() {
-		if t.Effective.CleanupPaused && !topicconfig.IsCleanupPaused(t.Overrides) {
-			f.topicf(declare.CleanupPaused, t.Name, `retention and compaction of topic %s are off, because one of their settings is invalid. `+
-				`Set it again with "kaas topics alter".`, t.Name)
-		} else if t.Effective.CleanupPaused {
-			f.topicf(declare.CleanupPaused, t.Name, `retention and compaction of topic %s are off. Check its settings, and confirm them with "%s".`,
-				t.Name, topicconfig.ResumeCommand(t.Name))
-		}
-	}
+	f = pausedTopics(topics)
 	deleted, _ := b.Cluster.Topics().SoftDeleted() // only the active controller knows them
 	for _, t := range deleted {
 		if t.Paused {
@@ -33,4 +26,20 @@ func (b *Broker) repairProblems() (f findings) {
 		}
 	}
 	return f.abridged()
+}
+
+func pausedTopics(topics *catalog.Snapshot) (f findings) {
+	if topics.Counts().CleanupPaused == 0 {
+		return nil
+	}
+	for _, t := range topics.Topics() {
+		if t.Effective.CleanupPaused && !topicconfig.IsCleanupPaused(t.Overrides) {
+			f.topicf(declare.CleanupPaused, t.Name, `retention and compaction of topic %s are off, because one of their settings is invalid. `+
+				`Set it again with "kaas topics alter".`, t.Name)
+		} else if t.Effective.CleanupPaused {
+			f.topicf(declare.CleanupPaused, t.Name, `retention and compaction of topic %s are off. Check its settings, and confirm them with "%s".`,
+				t.Name, topicconfig.ResumeCommand(t.Name))
+		}
+	}
+	return f
 }

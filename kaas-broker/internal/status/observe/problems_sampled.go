@@ -53,7 +53,7 @@ type sampler struct {
 
 func (b *Broker) laggingUploads() (f findings) {
 	led := map[string]int64{}
-	for _, p := range b.Partitions.Leading() {
+	for _, p := range b.Partitions.Awake() { // includes all that are tiered
 		led[p.Topic]++
 	}
 	for topic, sizes := range b.tieredTopics() {

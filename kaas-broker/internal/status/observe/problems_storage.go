@@ -123,8 +123,11 @@ func damagedPartition(d ownership.Damage) declare.Problem {
 }
 
 // producerProblems lists the partitions that refuse new idempotent producers.
-func (b *Broker) producerProblems() (f findings) {
-	for _, led := range b.Partitions.Failing((*storage.Partition).ProducerLimitError) {
+func producerProblems(awake []ownership.Leading) (f findings) {
+	for _, led := range awake {
+		if led.Partition.ProducerLimitError() == nil {
+			continue
+		}
 		f.topicf(declare.ProducersRefused, led.Topic, "partition %s-%d makes new producers wait: %v. Reuse producers instead of creating new ones.",
 			led.Topic, led.Index, storage.ErrTooManyProducers)
 	}
@@ -132,8 +135,8 @@ func (b *Broker) producerProblems() (f findings) {
 }
 
 // maintenanceProblems lists background work that fails while its partition is served.
-func (b *Broker) maintenanceProblems() (f findings) {
-	for _, led := range b.Partitions.Failing((*storage.Partition).CompactionError) {
+func (b *Broker) maintenanceProblems(awake []ownership.Leading) (f findings) {
+	for _, led := range awake {
 		if err := led.Partition.CompactionError(); err != nil && led.Partition.Damage() == nil {
 			f.topicf(declare.CompactionFailing, led.Topic, "partition %s-%d is not fully compacted: %v", led.Topic, led.Index, err)
 		}

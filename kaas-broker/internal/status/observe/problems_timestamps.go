@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
@@ -17,10 +18,10 @@ const (
 )
 
 // timestampProblems lists the partitions whose cleanup cannot pass a record from the future.
-func (b *Broker) timestampProblems() (f findings) {
+func (b *Broker) timestampProblems(awake []ownership.Leading) (f findings) {
 	topics := b.Catalog.Snapshot()
 	now := time.Now().UnixMilli()
-	for _, led := range b.Partitions.Leading() {
+	for _, led := range awake {
 		t, exists := topics.ByID(led.TopicID)
 		if !exists || !cleansByTime(t) {
 			continue

@@ -12,13 +12,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/health"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
-	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
 // tieredTopics sums the tiered partitions that this broker leads, by topic.
 func (b *Broker) tieredTopics() map[string]adminapi.TierSizes {
 	topics, sums := b.Catalog.Snapshot(), map[string]adminapi.TierSizes{}
-	for _, led := range b.Partitions.Leading() {
+	for _, led := range b.Partitions.Awake() {
 		topic, known := topics.ByName(led.Topic)
 		if sizes, tiered := adminapi.TierSizesOf(led.Partition, known && topic.Effective.Remote.Enabled); tiered {
 			sums[led.Topic] = sums[led.Topic].Plus(sizes)
@@ -43,7 +42,7 @@ func (b *Broker) reportTiering(r *health.Report) {
 // tieringFailures names one failing partition for each topic. Engine.RemoteError would not do: any
 // successful request clears it, and its text can name a topic that the client may not describe.
 func (b *Broker) tieringFailures() (all findings) {
-	for _, led := range b.Partitions.Failing((*storage.Partition).RemoteError) {
+	for _, led := range b.Partitions.Awake() {
 		if err := led.Partition.RemoteError(); err != nil {
 			cause := strings.ReplaceAll(err.Error(), "\n", "; ")
 			all.topicf(declare.RemoteRequestsFailing, led.Topic, "tiered storage fails for partition %s-%d: %s", led.Topic, led.Index, cause)
@@ -68,17 +67,15 @@ func (b *Broker) tieringProblems() findings {
 	default:
 		return b.tieringFailures()
 	}
-	for _, topic := range b.Catalog.Snapshot().Topics() {
-		if topic.Effective.Remote.Enabled {
-			return findings{{Kind: declare.TieringStopped, Message: "tiered storage has stopped: " + reason}}
-		}
+	if b.Catalog.Snapshot().Counts().Tiered == 0 {
+		return nil
 	}
-	return nil
+	return findings{{Kind: declare.TieringStopped, Message: "tiered storage has stopped: " + reason}}
 }
 
 func (g *Gauges) observeTiering(o metric.Observer) {
 	topics, waited := g.broker.tieredTopics(), map[string]int64{}
-	for _, led := range g.broker.Partitions.Leading() {
+	for _, led := range g.broker.Partitions.Awake() {
 		waited[led.Topic] = max(waited[led.Topic], int64(led.Partition.CopyAge().Seconds()))
 	}
 	for topic, sizes := range topics {

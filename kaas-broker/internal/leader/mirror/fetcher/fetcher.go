@@ -99,8 +99,12 @@ func (f *Fetcher) Run(ctx context.Context) error {
 // updatePartitions starts the promotions that are due, and returns the partitions that are to be
 // fetched, by mirror.
 func (f *Fetcher) updatePartitions(ctx context.Context) map[string][]*partition {
-	leading := f.options.Partitions.Leading()
 	snapshot := f.options.Catalog.Snapshot()
+	list := f.options.Partitions.Leading
+	if snapshot.Counts().Mirrored == 0 {
+		list = f.options.Partitions.Awake // a partition may still follow a mirror that is deleted
+	}
+	leading := list()
 	before, now := *f.partitions.Load(), map[*storage.Partition]*partition{}
 	following := map[string][]*partition{}
 	for _, led := range leading {
