@@ -64,6 +64,22 @@ func (b *Broker) Memory(t testing.TB) (now, peak int64) {
 	return number(string(text), "VmRSS:") << 10, number(string(text), "VmHWM:") << 10
 }
 
+// CPUTime is the user and system time of the process.
+func (b *Broker) CPUTime(t testing.TB) (total time.Duration) {
+	t.Helper()
+	const clockTick = 10 * time.Millisecond // the unit in /proc
+	stat, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(b.Pid()), "stat"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, afterName, _ := strings.Cut(string(stat), ") ")
+	for _, field := range strings.Fields(afterName)[11:13] {
+		ticks, _ := strconv.Atoi(field) // the kernel writes numbers
+		total += time.Duration(ticks) * clockTick
+	}
+	return total
+}
+
 // ResetPeak makes the present memory the highest.
 func (b *Broker) ResetPeak(t testing.TB) {
 	t.Helper()

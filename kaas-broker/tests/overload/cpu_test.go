@@ -101,7 +101,7 @@ func (c *crowd) count(errorCode int16) {
 }
 
 // startCrowd connects all clients, calls limit, and lets them work for loadTime.
-func startCrowd(t *testing.T, p *pods, limit func()) *crowd {
+func startCrowd(t *testing.T, p *pods, dial func(*testing.T, string) *rawconn.Conn, limit func()) *crowd {
 	t.Helper()
 	led := p.createWide(t, idlePartition)
 	must.Succeed(t, createTopic(p.Brokers[0].Bootstrap(), "small", 12))
@@ -197,13 +197,19 @@ func TestBrokersShortOfCPUAreOnlySlow(t *testing.T) {
 	testtier.Nightly(t)
 	for name, limit := range map[string]func(*testing.T, *pods){
 		"200m":           func(t *testing.T, p *pods) { p.limitCPU(t, 200, 200, 200) },
+		"100m":           func(t *testing.T, p *pods) { p.limitCPU(t, 100, 100, 100) },
+		"TLS":            func(t *testing.T, p *pods) { p.limitCPU(t, 200, 200, 200) },
 		"one broker":     func(t *testing.T, p *pods) { p.limitCPU(t, 200) },
 		"busy neighbors": addBusyNeighbors,
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := startPods(t, 3, 1024*mib, nil)
 			var before int64
-			c := startCrowd(t, p, func() {
+			connect := dial
+			if name == "TLS" {
+				connect = p.dialTLS
+			}
+			c := startCrowd(t, p, connect, func() {
 				before = p.disruptions(t)
 				limit(t, p)
 			})
@@ -231,7 +237,7 @@ func TestFrozenBrokerIsFencedUnderLoad(t *testing.T) {
 	testtier.Nightly(t)
 	p := startPods(t, 3, 1024*mib, nil)
 	controller, victim := p.Controller(t), p.Follower(t)
-	startCrowd(t, p, func() { p.limitCPU(t, 200, 200, 200) })
+	startCrowd(t, p, dial, func() { p.limitCPU(t, 200, 200, 200) })
 	p.wantProblem(t, "ShortOfCPU", "")
 	began := time.Now()
 	victim.Freeze(t)

@@ -280,3 +280,33 @@ func TestStateOfALargerBrokerCannotPreventAStart(t *testing.T) {
 	})
 	wantAlive(t, broker)
 }
+
+func TestProducersOfALargerBrokerCannotPreventAStart(t *testing.T) {
+	testtier.Nightly(t)
+	p := startPods(t, 1, 2048*mib, nil)
+	broker := p.Brokers[0]
+	p.createWide(t, 2)
+	addProducers(t, p, 1, 240_000)
+	wantStored := func(partition int32) {
+		harness.Eventually(t, clientTimeout, func() error {
+			response, err := ask[*kmsg.ProduceResponse](p.Bootstrap(), produceOne(t, topic, partition))
+			if err != nil {
+				return err
+			}
+			return kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode)
+		})
+	}
+	// After a kill the producers are in the log's tail, and after a stop in its manifest.
+	for _, end := range []func(testing.TB){broker.Kill, broker.Stop} {
+		end(t)
+		p.containers[0].LimitMemory(t, 128*mib)
+		broker.Resume(t)
+		p.wantProblem(t, "PartitionOffline", "short of memory")
+		wantStored(0)
+		wantAlive(t, broker)
+		broker.Kill(t)
+		p.containers[0].LimitMemory(t, 2048*mib)
+		broker.Resume(t)
+		wantStored(1)
+	}
+}

@@ -1,7 +1,9 @@
 package overload
 
 import (
+	"crypto/tls"
 	"fmt"
+	"maps"
 	"net"
 	"strconv"
 	"strings"
@@ -29,15 +31,24 @@ const (
 type pods struct {
 	*harness.Cluster
 	containers []*harness.Container
+	// secure has the address of each broker's TLS listener, by that of its plaintext one.
+	secure map[string]string
+	tls    *tls.Config
 }
 
 func startPods(t *testing.T, count int, memory int64, overrides map[string]string) *pods {
 	t.Helper()
-	p, dir := &pods{Cluster: &harness.Cluster{}}, t.TempDir()
+	p, dir := &pods{Cluster: &harness.Cluster{}, secure: map[string]string{}}, t.TempDir()
+	pemFile, roots := harness.WriteCertificate(t)
+	p.tls = &tls.Config{RootCAs: roots}
+	settings := map[string]string{"kaas.ssl.certificate.file": pemFile, "kaas.ssl.key.file": pemFile}
+	maps.Copy(settings, overrides)
 	for range count {
 		container := harness.NewContainer(t, memory, 0)
 		p.containers = append(p.containers, container)
-		p.Add(t, container.Options(t, harness.Options{Dir: dir, Overrides: overrides}))
+		plain, secure := harness.FreeAddress(t), harness.FreeAddress(t)
+		p.secure[plain] = secure
+		p.Add(t, container.Options(t, harness.Options{Dir: dir, Address: plain, Listeners: []string{"SSL://" + secure}, Overrides: settings}))
 	}
 	p.AwaitBalance(t)
 	return p
@@ -79,6 +90,15 @@ func dial(t *testing.T, address string) *rawconn.Conn {
 	must.Succeed(t, err)
 	t.Cleanup(func() { c.Close() })
 	return c
+}
+
+// dialTLS takes the address of the broker's plaintext listener.
+func (p *pods) dialTLS(t *testing.T, address string) *rawconn.Conn {
+	t.Helper()
+	c, err := (&tls.Dialer{Config: p.tls}).DialContext(t.Context(), "tcp", p.secure[address])
+	must.Succeed(t, err)
+	t.Cleanup(func() { c.Close() })
+	return rawconn.New(c, "overload")
 }
 
 // ask sends one request on a connection of its own.
@@ -153,8 +173,13 @@ func poll(partitions []int32, maxWait time.Duration) *kmsg.FetchRequest {
 
 func produceOne(t *testing.T, name string, partition int32) *kmsg.ProduceRequest {
 	t.Helper()
-	builder := batch.NewBuilder()
-	builder.Add(time.Now().UnixMilli(), nil, make([]byte, 100))
+	return produceZeros(t, batch.NewBuilder(), 100, name, partition)
+}
+
+// produceZeros adds a record of so many bytes to the builder's batch.
+func produceZeros(t *testing.T, builder *batch.Builder, size int, name string, partition int32) *kmsg.ProduceRequest {
+	t.Helper()
+	builder.Add(time.Now().UnixMilli(), []byte("k"), make([]byte, size))
 	records, err := builder.Build()
 	must.Succeed(t, err)
 	return &kmsg.ProduceRequest{Version: 8, Acks: -1, TimeoutMillis: 30_000, Topics: []kmsg.ProduceRequestTopic{

@@ -3,18 +3,9 @@
 package sizing
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
-	"encoding/pem"
-	"net"
-	"os"
-	"path/filepath"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -38,7 +29,7 @@ type cluster struct {
 func startCluster(b *testing.B, brokers ...harness.Options) *cluster {
 	harness.NeedKaas(b)
 	dir := b.TempDir()
-	pemFile, roots := writeCertificate(b)
+	pemFile, roots := harness.WriteCertificate(b)
 	c := &cluster{tls: &tls.Config{RootCAs: roots, ServerName: "127.0.0.1"}}
 	for _, options := range brokers {
 		address := harness.FreeAddress(b)
@@ -59,22 +50,4 @@ func (c *cluster) client(b *testing.B, options ...kgo.Opt) *kgo.Client {
 	must.Succeed(b, err)
 	b.Cleanup(client.Close)
 	return client
-}
-
-// writeCertificate writes a self-signed certificate for the loopback address, with its key.
-func writeCertificate(b *testing.B) (file string, roots *x509.CertPool) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must.Succeed(b, err)
-	template := &x509.Certificate{IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, NotAfter: time.Now().AddDate(1, 0, 0)}
-	template.Subject.CommonName = "broker"
-	certificate, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	must.Succeed(b, err)
-	private, err := x509.MarshalPKCS8PrivateKey(key)
-	must.Succeed(b, err)
-	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate})
-	text = append(text, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...)
-	file, roots = filepath.Join(b.TempDir(), "broker.pem"), x509.NewCertPool()
-	must.Succeed(b, os.WriteFile(file, text, 0o600))
-	roots.AppendCertsFromPEM(text)
-	return file, roots
 }

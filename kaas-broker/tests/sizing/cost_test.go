@@ -3,22 +3,16 @@
 package sizing
 
 import (
-	"os"
-	"strconv"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
-	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 const (
 	mebibyte = 1 << 20
 	// window is how long each load is measured.
 	window = 8 * time.Second
-	// clockTick is the unit of CPU time in /proc.
-	clockTick = 10 * time.Millisecond
 )
 
 // BenchmarkCost gives each load a new broker. The first result is that of an idle broker, and the
@@ -95,22 +89,9 @@ func (u usage) report(b *testing.B, prefix string) {
 func (c *cluster) measure(b *testing.B) usage {
 	broker := c.Brokers[0]
 	time.Sleep(time.Second) // the work of the setup ends
-	began, before := time.Now(), cpuTime(b, broker)
+	began, before := time.Now(), broker.CPUTime(b)
 	time.Sleep(window)
-	cores := (cpuTime(b, broker) - before).Seconds() / time.Since(began).Seconds()
+	cores := (broker.CPUTime(b) - before).Seconds() / time.Since(began).Seconds()
 	_, peak := broker.Memory(b)
 	return usage{float64(peak) / mebibyte, 1000 * cores}
-}
-
-// cpuTime returns the user and system time of a broker's process.
-func cpuTime(b *testing.B, broker *harness.Broker) (total time.Duration) {
-	stat, err := os.ReadFile("/proc/" + strconv.Itoa(broker.Pid()) + "/stat")
-	must.Succeed(b, err)
-	_, afterName, _ := strings.Cut(string(stat), ") ")
-	for _, field := range strings.Fields(afterName)[11:13] {
-		ticks, err := strconv.Atoi(field)
-		must.Succeed(b, err)
-		total += time.Duration(ticks) * clockTick
-	}
-	return total
 }

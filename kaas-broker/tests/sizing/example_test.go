@@ -41,11 +41,11 @@ func BenchmarkExample(b *testing.B) {
 
 	c.Brokers[0].Kill(b)
 	remaining := c.Brokers[1:]
-	began, before := time.Now(), []time.Duration{cpuTime(b, remaining[0]), cpuTime(b, remaining[1])}
+	began, before := time.Now(), []time.Duration{remaining[0].CPUTime(b), remaining[1].CPUTime(b)}
 	time.Sleep(2 * window)
 	var busiest usage
 	for i, broker := range remaining {
-		cores := (cpuTime(b, broker) - before[i]).Seconds() / time.Since(began).Seconds()
+		cores := (broker.CPUTime(b) - before[i]).Seconds() / time.Since(began).Seconds()
 		busiest.millicores = max(busiest.millicores, 1000*cores)
 	}
 
