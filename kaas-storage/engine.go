@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -45,7 +46,8 @@ type Options struct {
 	Clock *clock.Clock
 	// MaxProducers limits the producer states of all partitions together, at 400 bytes each. Zero
 	// means 1,000,000. One partition keeps at most 250,000. Producers of the last five minutes are
-	// never forgotten, so at the limit new ones get ErrTooManyProducers.
+	// never forgotten, so at the limit new ones get ErrTooManyProducers. Takeovers may load five times
+	// as many, and then fail with ErrProducersDoNotFit.
 	MaxProducers int
 
 	// CheckpointAfter is how long a partition with under 1 MiB after its recovery point is idle
@@ -145,6 +147,7 @@ type Engine struct {
 	tailCache  *tailcache.Cache // nil without Options.TailCacheBytes
 	readAhead  readahead.Budget
 	buffers    segment.BufferBudget
+	producers  recovery.ProducerBudget
 
 	commitQueue atomic.Int64 // nanoseconds; see SetIOLimits
 
@@ -166,6 +169,7 @@ func NewEngine(o Options) (*Engine, error) {
 	e.unnamed = &Volume{volume.New(nil, "", 0), newVolumeUpkeep()}
 	e.journals.places = map[recovery.JournalPlace]*journalSet{}
 	e.journals.takeovers = map[chan struct{}]struct{}{}
+	e.producers.Limit = min(o.MaxProducers, math.MaxInt/storedProducersFactor) * storedProducersFactor
 	e.buffers.Limit = max(o.Journal.BufferBytes, 0)
 	if o.TailCacheBytes > 0 {
 		e.tailCache = tailcache.New(o.TailCacheBytes)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/recovery"
 )
 
 // The sentinel errors. Errors that the engine returns wrap one of these, a *StorageError, a
@@ -48,6 +49,9 @@ var (
 	// ErrTooManyProducers: the partition has its share of Options.MaxProducers, and none of them has
 	// been idle for five minutes. A new producer must retry later.
 	ErrTooManyProducers = errors.New("too many idempotent producers have written in the last five minutes")
+	// ErrProducersDoNotFit: a takeover has found far more producers than Options.MaxProducers. Nothing is
+	// lost, and it succeeds with a higher limit, or when other partitions have fewer.
+	ErrProducersDoNotFit = recovery.ErrProducersDoNotFit
 	// ErrProducerEpoch: the producer's epoch is below the one seen last (Kafka's
 	// INVALID_PRODUCER_EPOCH).
 	ErrProducerEpoch = logdir.ErrProducerEpoch

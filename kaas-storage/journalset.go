@@ -72,6 +72,7 @@ func newJournalSet(e *Engine, place recovery.JournalPlace) *journalSet {
 	h := &journalSet{JournalPlace: place, engine: e, unretired: map[*ownJournal]struct{}{}, quarantined: map[string]time.Time{}}
 	h.foreign = recovery.NewForeignJournals(place, e.options.Logger)
 	h.foreign.Expected = e.options.Journal.Expected
+	h.foreign.Producers = &e.producers
 	return h
 }
 

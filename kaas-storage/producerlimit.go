@@ -17,6 +17,9 @@ const (
 	// maxPartitionProducers takes 30 MB of one manifest, which is written at every recovery point
 	// and read at a takeover.
 	maxPartitionProducers = 250_000
+	// storedProducersFactor is how far takeovers may exceed Options.MaxProducers. It allows for the
+	// partitions of failed brokers, and for estimates by a manifest's size, which can be three times too high.
+	storedProducersFactor = 5
 	// retryWindow is how long a producer is expected to retry a batch. It is the longest default
 	// delivery timeout, that of librdkafka.
 	retryWindow = 5 * time.Minute
@@ -36,6 +39,7 @@ func (e *Engine) boundProducers(partitions recency) {
 		most = max(most, p.producerIDs)
 		anyCrowded = anyCrowded || p.crowded
 	}
+	e.producers.Count(total)
 	if total <= e.options.MaxProducers && most <= maxPartitionProducers && !anyCrowded {
 		return
 	}

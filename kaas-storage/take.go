@@ -116,7 +116,7 @@ func (o *TakeOptions) recoveryOptions(journals *journalSet) recovery.Options {
 // Errors: *MovedError (take the partition over on the other volume); ErrNoManifest, ErrDeleted,
 // ErrFutureVersion, *CorruptionError (all permanent until an operator acts); ErrFenced (another
 // takeover won: read the assignment again); ErrNotFencing (the volume is unsafe, see
-// Volume.FencingError); ErrStorageFull, *StorageError and that of ctx (retriable).
+// Volume.FencingError); ErrStorageFull, ErrProducersDoNotFit, *StorageError and that of ctx (retriable).
 func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*Partition, error) {
 	given := o.Config // without the defaults, for checkLiteral
 	o = o.withDefaults(e)
@@ -146,6 +146,7 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 	o.Volume.upkeep.takeovers.Add(1)
 	defer o.Volume.upkeep.takeovers.Add(-1)
 	r.Progress = recovery.NewProgress(v)
+	r.Producers = &e.producers
 	r.CopyQueue = time.Duration(e.commitQueue.Load())
 	dir.OnCall = r.Progress.Step
 	// take is the takeover itself; recovery.Take describes its steps.

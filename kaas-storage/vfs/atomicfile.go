@@ -55,7 +55,17 @@ func removeTemporary(d Dir, name string) error {
 
 // ReadFile returns the whole content of a file of at most limit bytes, from the
 // server (see Direct); ErrLimit if it is larger.
-func ReadFile(d Dir, name string, limit int64) (data []byte, err error) {
+func ReadFile(d Dir, name string, limit int64) ([]byte, error) {
+	return ReadFileIf(d, name, func(size int64) error {
+		if size > limit {
+			return pathError("read", d.Path(), name, ErrLimit)
+		}
+		return nil
+	})
+}
+
+// ReadFileIf is ReadFile, and lets admit refuse the file's size before any memory is allocated.
+func ReadFileIf(d Dir, name string, admit func(size int64) error) (data []byte, err error) {
 	file, err := d.Open(name)
 	if err != nil {
 		return nil, err
@@ -70,8 +80,8 @@ func ReadFile(d Dir, name string, limit int64) (data []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if size > limit {
-		return nil, pathError("read", d.Path(), name, ErrLimit)
+	if err := admit(size); err != nil {
+		return nil, err
 	}
 	data = make([]byte, size)
 	n, err := file.ReadAt(data, 0)

@@ -242,8 +242,24 @@ func (m *Manifest) Write(dir vfs.Dir) (int, error) {
 // Read reads one epoch's manifest. An unreadable one is an error: to fall back to an older
 // manifest would be to guess, and could bring back records that a reader has seen replaced.
 func Read(dir vfs.Dir, e logdir.Epoch) (*Manifest, error) {
+	return ReadIf(dir, e, func(int) error { return nil })
+}
+
+// ReadIf is Read, and first tells admit about how many producers a file of that size can have. It
+// returns the error of admit.
+func ReadIf(dir vfs.Dir, e logdir.Epoch, admit func(producers int) error) (*Manifest, error) {
 	name := logdir.ManifestName(e)
-	data, err := vfs.ReadFile(dir, name, maxManifest)
+	var refusal error
+	data, err := vfs.ReadFileIf(dir, name, func(size int64) error {
+		if size > maxManifest {
+			return fmt.Errorf("%s: %w", name, vfs.ErrLimit)
+		}
+		refusal = admit(int(size / producerBytes))
+		return refusal
+	})
+	if refusal != nil {
+		return nil, refusal
+	}
 	if err != nil {
 		return nil, &logdir.StorageError{Op: "read manifest", Path: dir.Path(), Err: err}
 	}

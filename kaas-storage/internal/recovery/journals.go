@@ -47,6 +47,8 @@ type ForeignJournals struct {
 	JournalPlace
 	// Expected is storage.JournalOptions.Expected, and may be nil.
 	Expected func(volume, partition string) bool
+	// Producers bounds the manifests that a sweep reads, and may be nil.
+	Producers *ProducerBudget
 
 	log zerolog.Logger
 

@@ -8,7 +8,6 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
-	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -130,7 +129,9 @@ func (f *ForeignJournals) neededBy(partition, name string) (bool, error) {
 		return f.Expected != nil && f.Expected(f.Volume.ID, partition), f.Volume.UnlessMissing(at, err)
 	}
 	defer dir.Close()
-	needed, err := partitionNeeds(dir, name)
+	memory := reservation{budget: f.Producers}
+	defer memory.end(false)
+	needed, err := partitionNeeds(dir, name, &memory)
 	if logdir.IsGone(err) || errors.Is(err, logdir.ErrDeleted) {
 		return true, nil // it has changed meanwhile: the next sweep looks again
 	}
@@ -140,17 +141,19 @@ func (f *ForeignJournals) neededBy(partition, name string) (bool, error) {
 // partitionNeeds reports whether a manifest that a takeover may read, now or after a server crash,
 // names the journal. In doubt it reports true. It looks at the highest manifest, at that manifest
 // again once it is durable, and at the older ones if a takeover is under way.
-func partitionNeeds(dir vfs.Dir, name string) (bool, error) {
-	names, m, err := manifest.ReadHighest(dir)
-	switch {
-	case err != nil:
+func partitionNeeds(dir vfs.Dir, name string, memory *reservation) (bool, error) {
+	names, err := logdir.List(dir)
+	if err != nil {
 		return true, err
-	case m == nil:
+	}
+	if len(names.Manifests) == 0 {
 		// The manifest may be lost, and a repair then looks for records in the journals. Only a
 		// partition that is being deleted needs none.
 		return names.HighestClaim() != logdir.ClaimDeleted, nil
-	case m.NamesJournal(name):
-		return true, nil
+	}
+	m, err := memory.readManifest(dir, names.Manifests[len(names.Manifests)-1])
+	if err != nil || m.NamesJournal(name) {
+		return true, err
 	}
 	// A leader replaces its manifest under the same name, and may not have synced that yet. A server
 	// crash before this sync can bring back a version that names the journal, so the manifest is read
@@ -158,7 +161,7 @@ func partitionNeeds(dir vfs.Dir, name string) (bool, error) {
 	if err := dir.Sync(); err != nil {
 		return true, &logdir.StorageError{Op: "sync directory", Path: dir.Path(), Err: err}
 	}
-	m, err = manifest.Read(dir, m.Epoch)
+	m, err = memory.readManifest(dir, m.Epoch)
 	if err != nil || m.NamesJournal(name) {
 		return true, err
 	}
@@ -176,7 +179,7 @@ func partitionNeeds(dir vfs.Dir, name string) (bool, error) {
 	// takeover has not fenced m's leader yet, but a slow takeover can create the name of a removed
 	// claim again.
 	for _, epoch := range names.Manifests {
-		if m, err := manifest.Read(dir, epoch); err != nil || m.NamesJournal(name) {
+		if m, err := memory.readManifest(dir, epoch); err != nil || m.NamesJournal(name) {
 			return true, err
 		}
 	}

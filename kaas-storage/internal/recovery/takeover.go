@@ -29,6 +29,8 @@ type Options struct {
 	StillAssigned func() error
 	// Bind returns the journal that the new manifest names, or nil.
 	Bind func() *manifest.JournalReference
+	// Producers may be nil.
+	Producers *ProducerBudget
 	// Progress may be nil.
 	Progress *Progress
 	// CopyQueue is how long the copies of all takeovers may occupy a file server; 0 is no limit.
@@ -72,6 +74,7 @@ type Takeover struct {
 	Incomplete    bool
 	ManifestBytes int // 0 if Incomplete
 	progress      *Progress
+	producers     reservation
 	began         time.Time
 
 	journals     *ForeignJournals // nil without a volume
@@ -111,10 +114,12 @@ func Take(ctx context.Context, dir vfs.Dir, o Options) (*Takeover, error) {
 	}
 	c.OnUnnoticed = o.Volume.NoteNotFencing
 	progress := cmp.Or(o.Progress, NewProgress(o.Volume))
-	t := &Takeover{Claim: c, began: began, journals: o.Journals, progress: progress}
+	t := &Takeover{Claim: c, began: began, journals: o.Journals, progress: progress, producers: reservation{budget: o.Producers}}
 	// Other takeovers share the scan of a journal, so it must not end when this one is canceled.
 	t.scanTurn = t.copyTurn(context.WithoutCancel(ctx), &o)
-	if err := t.begin(ctx, dir, o); err != nil {
+	err = t.begin(ctx, dir, o)
+	t.producers.end(err == nil)
+	if err != nil {
 		t.Close()
 		t.removeCopy(dir)
 		return nil, err
@@ -176,7 +181,7 @@ func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
 	if err := names.CheckTakeable(dir); err != nil {
 		return err
 	}
-	old, err := manifest.Read(dir, names.Manifests[len(names.Manifests)-1])
+	old, err := t.producers.readManifest(dir, names.Manifests[len(names.Manifests)-1])
 	if err != nil {
 		return err
 	}
@@ -223,7 +228,10 @@ func (t *Takeover) copyTail(
 	t.Tail = newTail(old, t.Claim.Epoch, o.Config, o.Volume.Later(time.Now()).UnixMilli())
 	walk := newTailWalk(dir, old, names, func(run []byte) error {
 		defer t.progress.Step()
-		return t.Tail.append(dir, run)
+		if err := t.Tail.append(dir, run); err != nil {
+			return err
+		}
+		return t.producers.resize(len(t.Tail.Producers))
 	})
 	walk.reached = o.Reached.boundFor(old)
 	walk.turn = t.copyTurn(ctx, &o)
@@ -237,7 +245,7 @@ func (t *Takeover) copyTail(
 	if err := t.Tail.seal(dir); err != nil {
 		return nil, err
 	}
-	return walk, nil
+	return walk, t.producers.resize(len(t.Tail.Producers))
 }
 
 // nextManifest returns the new leader's manifest, once the tail is copied and synced.

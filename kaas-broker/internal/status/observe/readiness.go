@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-codec"
 	"github.com/kaas-rs/kaas/kaas-protocol"
+	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -90,7 +91,11 @@ func (r *Readiness) check(ctx context.Context) error {
 	}
 	working := h.Served + h.Recovering + h.Slots.Served + h.Slots.Recovering
 	damaged := slices.DeleteFunc(h.Damaged, func(d ownership.Damage) bool { return !d.Offline })
-	if failed := slices.Concat(h.Failed, h.Slots.Failed); len(failed)-h.Offline-len(damaged) > working {
+	// A broker that is short of memory for some partitions must go on serving the others.
+	failed := slices.DeleteFunc(slices.Concat(h.Failed, h.Slots.Failed), func(f ownership.Failure) bool {
+		return errors.Is(f.Err, storage.ErrProducersDoNotFit)
+	})
+	if len(failed)-h.Offline-len(damaged) > working {
 		return fmt.Errorf("%w, %d of them: %s", errFailing, len(failed), failed[0].Reason)
 	}
 	if r.broker.Cluster.Settling(ctx) { // last: this error says that nothing else is wrong
