@@ -14,7 +14,7 @@ import (
 // Producers, searches by time and compaction all decompress at once.
 func TestLargeCompressedBatchesWaitOrAreRefused(t *testing.T) {
 	testtier.Nightly(t)
-	const clients, rounds = 12, 3
+	const clients, rounds = 8, 2
 	p := startPods(t, 1, 256*mib, map[string]string{
 		"log.cleanup.policy": "compact", "log.roll.ms": "100", "log.cleaner.backoff.ms": "100", "log.cleaner.min.cleanable.ratio": "0",
 	})

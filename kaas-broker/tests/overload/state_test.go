@@ -301,7 +301,7 @@ func TestProducersOfALargerBrokerCannotPreventAStart(t *testing.T) {
 		end(t)
 		p.containers[0].LimitMemory(t, 128*mib)
 		broker.Resume(t)
-		p.wantProblem(t, "PartitionOffline", "short of memory")
+		p.wantProblem(t, "PartitionFailed", "short of memory")
 		wantStored(0)
 		wantAlive(t, broker)
 		broker.Kill(t)

@@ -48,7 +48,9 @@ func startPods(t *testing.T, count int, memory int64, overrides map[string]strin
 		p.containers = append(p.containers, container)
 		plain, secure := harness.FreeAddress(t), harness.FreeAddress(t)
 		p.secure[plain] = secure
-		p.Add(t, container.Options(t, harness.Options{Dir: dir, Address: plain, Listeners: []string{"SSL://" + secure}, Overrides: settings}))
+		p.Add(t, container.Options(t, harness.Options{
+			Dir: dir, Address: plain, Listeners: []string{"SSL://" + secure}, Overrides: settings, Decodes: []string{"compaction", "timestamp-lookup"},
+		}))
 	}
 	p.AwaitBalance(t)
 	return p
