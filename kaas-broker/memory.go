@@ -37,7 +37,7 @@ type memory struct {
 }
 
 func newMemory() *memory {
-	m := &memory{MemoryBudget: limits.NewMemoryBudget(limits.UsableMemory())}
+	m := &memory{MemoryBudget: limits.NewMemoryBudget(limits.UsableMemory()), counted: &catalog.Snapshot{}}
 	m.decompression = decompression.New(m.MemoryBudget)
 	m.members = group.NewChangingRoom(func() int64 { return m.Limit(limits.Members) / memberCopies })
 	m.Track(limits.Members, func() int64 { return m.members.Used() * memberCopies })
@@ -52,15 +52,15 @@ func (m *memory) countUsers(p *policy.Policy) { m.users.Store(access.MemoryOf(p)
 func (m *memory) maxConfigBytes() int64 { return m.Limit(limits.TopicSettings) / configCopies }
 
 func (m *memory) countConfigs(topics *catalog.Snapshot) {
-	if topics == m.counted {
-		return
-	}
-	var bytes int64
-	for _, topic := range topics.Topics() {
-		bytes += metastore.ConfigBytes(topic.Overrides)
+	for before, after := range topics.Changes(m.counted) {
+		if before != nil {
+			m.configs.Add(-configCopies * metastore.ConfigBytes(before.Overrides))
+		}
+		if after != nil {
+			m.configs.Add(configCopies * metastore.ConfigBytes(after.Overrides))
+		}
 	}
 	m.counted = topics
-	m.configs.Store(bytes * configCopies)
 }
 
 // afterFailure is how many of the cluster's partitions, or coordinator partitions, a broker has when
