@@ -78,8 +78,8 @@ type Report struct {
 	// Sizes are those of the led partitions whose topic falls under a byte limit. A session may leave
 	// out those that have not changed, for up to SizeInterval.
 	Sizes []PartitionSize
-	// Led lists all partitions that the broker leads now, without duplicates. The order of their
-	// keys is fastest. The slice must not be modified once it is reported.
+	// Led lists all partitions that the broker leads now, without duplicates. The controller keeps the
+	// slice, and sorts it unless it is in order of the keys.
 	Led []Led
 }
 

@@ -92,7 +92,9 @@ func (s *session) Report(r Report) {
 		record(r.Sizes)
 	}
 	// Sorted, so that a report that differs only in order does not trigger a new plan each second.
-	r.Led = SortedLed(r.Led)
+	if !slices.IsSortedFunc(r.Led, compareLed) { // a sorted slice may be shared
+		slices.SortFunc(r.Led, compareLed)
+	}
 	b.heard = time.Now()
 	b.recordHeartbeat(r, b.heard)
 	b.recordLosses(&r, b.heard)
@@ -180,7 +182,9 @@ func SortedLed(led []Led) []Led {
 	if slices.IsSortedFunc(led, compareLed) {
 		return led
 	}
-	return slices.SortedFunc(slices.Values(led), compareLed)
+	led = slices.Clone(led)
+	slices.SortFunc(led, compareLed)
+	return led
 }
 
 func compareLed(a, b Led) int { return a.Compare(b.Key) }
