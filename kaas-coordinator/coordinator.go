@@ -192,7 +192,10 @@ func (c *Coordinator) loadWhenItFits(ctx context.Context, number int, p *storage
 			case <-ctx.Done():
 				return nil, context.Cause(ctx)
 			}
-			fits = c.memory.free() >= short.reached && c.memory.retrying.CompareAndSwap(false, true)
+			// Other slots may have been loading when the replay was dropped.
+			free := c.memory.free()
+			c.setSeat(number, &seat{failure: &MemoryError{Missing: max(short.needed-free, 0)}, unread: p})
+			fits = free >= short.reached && c.memory.retrying.CompareAndSwap(false, true)
 		}
 		led, err = c.load(ctx, p)
 		c.memory.retrying.Store(false)

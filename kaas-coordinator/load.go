@@ -61,7 +61,7 @@ func (l *leadership) countReplay(loaded *replayed, progress slot.Progress) error
 		return nil
 	}
 	whole := int64(float64(l.counted) / progress.Done)
-	return &MemoryError{Missing: whole - l.counted - free, reached: l.counted}
+	return &MemoryError{Missing: whole - l.counted - free, needed: whole, reached: l.counted}
 }
 
 // restore holds the lock throughout, so that trimming cannot remove a gap before it is dealt with.

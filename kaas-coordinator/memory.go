@@ -175,6 +175,7 @@ func (l *leadership) mayStoreTransaction(before, next *transaction) error {
 type MemoryError struct {
 	// Missing estimates the missing bytes from the part of the log that was replayed.
 	Missing int64
+	needed  int64 // by the whole slot, likewise
 	reached int64 // the memory at which the replay was dropped
 }
 
