@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"net"
 	"slices"
 	"strings"
 	"time"
@@ -89,7 +90,10 @@ func (f *drillFlags) check(cmd *cobra.Command) error {
 			return usagef("--forever injects no faults, so it takes no --%s", name)
 		}
 	}
+	_, _, badAddress := net.SplitHostPort(f.metricsAddress)
 	switch {
+	case badAddress != nil:
+		return usagef("--%s %s: want HOST:PORT", flagMetricsAddress, f.metricsAddress)
 	case !f.forever && cmd.Flags().Changed(flagMetricsAddress):
 		return usagef("--%s needs --forever", flagMetricsAddress)
 	case f.plan.RecoveryTimeout <= 0:

@@ -26,6 +26,7 @@ func TestDrillUsage(t *testing.T) {
 	sh := clitest.NewShell(t, nowhere(t))
 	sh.Expect("drill --forever --fault true", 2, "takes no --fault")
 	sh.Expect("drill --metrics-addr 127.0.0.1:0", 2, "needs --forever")
+	sh.Expect("drill --forever --metrics-addr nonsense", 2, "want HOST:PORT")
 	sh.Expect("drill --fault ' '", 2, "want a shell command")
 	sh.Expect("drill --recovery-timeout 0", 2, "above 0")
 	sh.Expect("drill --timeout 100ms -o json", 3, `"verdict": "inconclusive"`)

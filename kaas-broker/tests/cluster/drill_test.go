@@ -113,6 +113,20 @@ func TestDrillFailsOnStorageThatDropsSyncedWrites(t *testing.T) {
 	}))
 }
 
+// After its restart the broker has no records in memory, so only the drill's reads find the damage.
+func TestDrillFailsOnStorageThatChangesRecords(t *testing.T) {
+	testtier.Nightly(t)
+	dir := t.TempDir()
+	c := harness.StartCluster(t, 1, harness.Options{Dir: dir})
+	requireLoss(t, runDrill(t, harness.Binary(t), c, func(b *harness.Broker) {
+		b.Stop(t)
+		const command = `find "$0" -path '*/kaas-drill-*' -name '00000000000000000000.*.log' -size +0 | while read -r log; do
+			printf XXXX | dd of="$log" bs=1 seek=70 conv=notrunc status=none; done`
+		harness.Command{Program: "sh", Arguments: []string{"-c", command, dir}}.Run(t)
+		b.Resume(t)
+	}))
+}
+
 func drillTopic(t *testing.T, c *harness.Cluster) string {
 	t.Helper()
 	listed := harness.Command{Program: harness.Binary(t), Arguments: []string{"topics", "-b", c.Bootstrap()}}.Run(t)

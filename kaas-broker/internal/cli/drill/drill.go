@@ -199,5 +199,8 @@ func (d *drill) checkAll(ctx context.Context) (found findings, unread error) {
 		found.add(more)
 		unread = cmp.Or(unread, err)
 	}
+	if unread != nil { // a broker may have found damage only when it was read
+		found.add(d.damage(ctx))
+	}
 	return found, unread
 }
