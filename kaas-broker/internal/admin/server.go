@@ -114,6 +114,9 @@ func (s *Server) serve(ctx context.Context, r *protocol.Request, request adminap
 		outcome = "failed"
 		response.Outcome = s.outcomeOf(ctx, row, err)
 	}
+	if response.ErrorCode == kerr.NotLeaderForPartition.Code {
+		return response // another broker executes it
+	}
 	s.executed.Add(ctx, 1, metric.WithAttributes(attribute.String("operation", row.name), attribute.String("outcome", outcome)))
 	return response
 }
