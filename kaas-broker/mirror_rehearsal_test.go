@@ -116,6 +116,29 @@ func TestRehearsalEqualsAForcedPromotion(t *testing.T) {
 	})
 }
 
+func TestRehearsalWarnsOfOffsetsThatWaitForATransaction(t *testing.T) {
+	testtier.Change(t)
+	playMirrored(t, 1, func(m *mirrored) {
+		m.commit(m.source, 1)
+		m.create()
+		m.await(func(s adminapi.MirrorStatus) bool { return s.OffsetsAgeSeconds >= 0 })
+		producer := m.client(m.source, kgo.TransactionalID("open"), kgo.TransactionTimeout(10*time.Minute))
+		defer producer.Close()
+		must.Succeed(m.t, producer.BeginTransaction())
+		must.Succeed(m.t, producer.ProduceSync(m.t.Context(), &kgo.Record{Topic: "out"}).FirstErr())
+		m.commit(m.source, 2)
+		time.Sleep(25 * time.Second) // virtual
+
+		client := m.client(m.at)
+		defer client.Close()
+		outcomes, err := admin.New(client, time.Minute).Rehearse(m.t.Context(), trial, func(string) {})
+		must.Succeed(m.t, err)
+		if warnings := strings.Join(outcomes[0].Warnings, "\n"); !strings.Contains(warnings, "latest offsets") {
+			m.t.Errorf("the warnings are %q", warnings)
+		}
+	})
+}
+
 func TestInterruptedRehearsalContinuesAtItsInstant(t *testing.T) {
 	testtier.Change(t)
 	for _, step := range []string{"", "try.in", "try.out"} {

@@ -64,7 +64,7 @@ func (c *Client) Rehearse(ctx context.Context, r Rehearsal, progress func(string
 	if err != nil {
 		return nil, err
 	}
-	if !slices.ContainsFunc(outcomes, func(o Outcome) bool { return o.Action == Created }) {
+	if !slices.ContainsFunc(outcomes, isCreation) {
 		return outcomes, c.dropSnapshot(ctx, r)
 	}
 	if err := c.checkNamesFree(ctx, r, outcomes, clones); err != nil {
@@ -118,8 +118,13 @@ func (r Rehearsal) plan(s *adminapi.MirrorStatus, clones map[string]adminapi.Reh
 		}
 		outcomes = append(outcomes, o)
 	}
+	if i := slices.IndexFunc(outcomes, isCreation); i >= 0 && s.OffsetsNote != "" {
+		outcomes[i].warnf("the clones may lack groups or their latest offsets, as a forced promotion would now: %s", s.OffsetsNote)
+	}
 	return outcomes, nil
 }
+
+func isCreation(o Outcome) bool { return o.Action == Created }
 
 // checkNamesFree keeps a rehearsal from mixing with the topics and groups of others. It brings clones
 // up to date.
