@@ -40,6 +40,7 @@ func expectedSize(src []byte, codec Compression) int {
 		size, known = lz4Size(src)
 	case Zstd:
 		size, known = zstdSize(src)
+	default: // decompress refuses it
 	}
 	if !known {
 		size = usualRatio * len(src)
