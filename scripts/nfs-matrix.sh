@@ -12,7 +12,7 @@ cd "$(dirname "$0")/.."
 sample='^Test(PausedLeader|LostMachine|CheckStorage)OnNFS'
 core="$sample|^TestAssumption"
 faults='^Test(Cluster|Broker)OnNFS'
-load='^Test(RetentionAndCompaction|CompactionWithLimitedBandwidth)OnNFS'
+load='^Test(RetentionAndCompaction|CompactionWithLimitedBandwidth|Drill.*)OnNFS'
 
 # A cell's name, and its variables without KAAS_NFS_. The slowest ones start first. A cell whose
 # name begins with alone- runs after the others, because its emulated brokers need both cores.
