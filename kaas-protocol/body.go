@@ -16,8 +16,7 @@ const (
 
 // readBody reads a request of size bytes, and waits for the memory of each piece. The caller
 // releases the charge.
-func (c *connection) readBody(ctx context.Context, in *receiver, size int, charged *charge) ([]byte, error) {
-	frames := &c.server.frames
+func (c *connection) readBody(ctx context.Context, in *receiver, key int16, size int, charged *charge) ([]byte, error) {
 	in.budget = charged.budget
 	var frame []byte
 	for capacity := 0; len(frame) < size; {
@@ -28,7 +27,7 @@ func (c *connection) readBody(ctx context.Context, in *receiver, size int, charg
 				return nil, err
 			}
 			capacity = grown
-			frame = frames.grown(frame, capacity)
+			frame = c.growFrame(ctx, key, frame, capacity)
 		}
 		begin := len(frame)
 		end := min(capacity, begin+bodyPiece)
@@ -41,4 +40,18 @@ func (c *connection) readBody(ctx context.Context, in *receiver, size int, charg
 		}
 	}
 	return frame, nil
+}
+
+// growFrame allocates a frame's first buffer during a turn, unless it is small or has records.
+// Thousands of wide requests that arrive together would otherwise all be read and measured at once,
+// ahead of a broker's heartbeats. The read itself may block, so it has no turn.
+func (c *connection) growFrame(ctx context.Context, key int16, frame []byte, capacity int) []byte {
+	row := c.server.gate.rows[key]
+	isWide := capacity > readBuffer && key != keyProduce && row != nil
+	if frame == nil && isWide && c.server.limits.Turns > 0 {
+		turn := requestTurn{turns: c.server.turns, work: arrivalWork(row)}
+		turn.begin(ctx)
+		defer turn.end()
+	}
+	return c.server.frames.grown(frame, capacity)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec"
@@ -81,8 +82,8 @@ func (h *charge) grow(ctx context.Context, bytes int64, mayOvertake bool, draini
 	}
 	c, interval := h.connection, lookInterval
 	if h.budgeted == 0 {
-		// Thousands may wait, and one that has left meanwhile keeps nobody out.
-		interval *= 5
+		// Thousands may wait, and should not wake together. One that has left meanwhile keeps nobody out.
+		interval = 5*interval + rand.N(5*interval)
 	}
 	waiter := h.budget.reserve(h.budgeted, bytes, mayOvertake)
 	for waiter != nil && !waiter.isGranted() {

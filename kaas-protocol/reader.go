@@ -90,7 +90,7 @@ func (c *connection) readFrame(ctx context.Context, in *receiver, x *exchange) e
 	if err := c.wait(ctx, fits, true); err != nil {
 		return err
 	}
-	x.frame, err = c.readBody(ctx, in, size, &x.charged)
+	x.frame, err = c.readBody(ctx, in, key, size, &x.charged)
 	if err != nil {
 		x.charged.release()
 		return readFailure(err)

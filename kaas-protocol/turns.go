@@ -102,6 +102,9 @@ func requestWork(r *row, rows, bytes int) work {
 	return work{class: workClass{row: r, size: bits.Len(uint(cost)) / 2}, cost: int64(cost)}
 }
 
+// arrivalWork has a queue of its own for each API, because the request's rows are not counted yet.
+func arrivalWork(r *row) work { return work{class: workClass{row: r}, cost: requestCost} }
+
 // ask returns nil if w has a turn at once. Otherwise the channel is closed when it gets one, or
 // when it has left the queue. Either way, the caller must call leave.
 func (t *turns) ask(w *work) <-chan struct{} {

@@ -70,6 +70,24 @@ func TestWideAndSmallRequestsShareTheTurns(t *testing.T) {
 	})
 }
 
+func TestWideRequestIsMeasuredOnlyAfterATurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, started, next := newMemory(), make(chan int32, 10), make(chan struct{})
+		server := serve(t, protocol.Config{
+			Listeners: []protocol.Listener{m.listener()}, Limits: protocol.Limits{Turns: 1},
+			APIs: []protocol.API{computing(kmsg.Fetch, started, next)},
+		})
+		m.dial(t).offer(frame(wideFetch(1), 1))
+		m.dial(t).offer(frame(wideFetch(500), 2))
+		expectStarted(t, started, 1)
+		if bytes := server.Usage().RequestBytes; bytes != 0 {
+			t.Errorf("its rows count with %d bytes already", bytes)
+		}
+		next <- struct{}{}
+		expectStarted(t, started, 2)
+	})
+}
+
 func TestBlockedHandlerLosesItsTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		started := make(chan int32, 10)
