@@ -1,9 +1,6 @@
 package batch
 
-import (
-	"encoding/binary"
-	"slices"
-)
+import "encoding/binary"
 
 const (
 	// usualRatio is the guess for a stream that says nothing about its size.
@@ -52,10 +49,11 @@ func expectedSize(src []byte, codec Compression) int {
 // as much memory.
 func reserve(dst, src []byte, codec Compression, limit int) []byte {
 	size := expectedSize(src, codec)
-	if size <= largeOutput || codec == None || codec == Snappy {
+	needed := min(size, limit+overshoot) + minBuffer
+	if size <= largeOutput || codec == None || cap(dst) >= needed {
 		return dst
 	}
-	return slices.Grow(dst[:0], min(size, limit+overshoot)+minBuffer)
+	return make([]byte, 0, needed)
 }
 
 // gzipSize reads the size that ends the last member.
