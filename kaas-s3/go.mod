@@ -9,7 +9,7 @@ require (
 	github.com/aws/aws-sdk-go-v2/feature/ec2/imds v1.20.23
 	github.com/aws/aws-sdk-go-v2/service/s3 v1.119.8
 	github.com/aws/smithy-go v1.35.0
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270108171255-22b1b1b16136
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270108172537-1ee017256932
 )
 
 require (
