@@ -7,9 +7,8 @@ import (
 	"strings"
 )
 
-// handlersPage describes each API in full. It is beside the code, because its readers write clients
-// or change the broker.
-const handlersPage = "kaas-broker/internal/kafka/api/README.md"
+// requestsPage describes each API in full. It is beside the list of APIs, which links to it.
+const requestsPage = "requests.md"
 
 // api is a Kafka API, with the versions that a running broker advertises.
 type api struct {
@@ -66,7 +65,7 @@ func writeAPIs(p *page, apis []api) {
 		case h.deviations == "":
 			p.failf(`%s lacks "Deviations:" with a list or "none."`, h.file)
 		}
-		link := "[" + h.name + "](../../" + handlersPage + "#" + strings.ToLower(h.name) + ")"
+		link := "[" + h.name + "](" + requestsPage + "#" + strings.ToLower(h.name) + ")"
 		served = append(served, []string{strconv.Itoa(a.Key), link, a.versions()})
 	}
 	p.paragraph("## Supported APIs")
@@ -76,8 +75,8 @@ func writeAPIs(p *page, apis []api) {
 	p.paragraph("With their keys, they are " + strings.Join(others, ", ") + ".")
 }
 
-// writeHandlers describes each served API. writeAPIs reports the comments that are missing or wrong.
-func writeHandlers(p *page, apis []api) {
+// writeRequests describes each served API. writeAPIs reports the comments that are missing or wrong.
+func writeRequests(p *page, apis []api) {
 	heads := readHeads(p)
 	for _, a := range apis {
 		if a.Served {

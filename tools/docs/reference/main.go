@@ -1,6 +1,6 @@
-// Command reference writes the generated pages of docs/reference, and the README of the Kafka
-// handlers, for the repository in the current directory. With -check it changes nothing, and fails
-// if a page is stale. In both modes it fails if an item has no description.
+// Command reference writes the generated pages of docs/reference for the repository in the current
+// directory. With -check it changes nothing, and fails if a page is stale. In both modes it fails if
+// an item has no description.
 package main
 
 import (
@@ -49,7 +49,7 @@ func run(ctx context.Context, check bool) error {
 	}{
 		{"settings", "docs/reference/settings.md", func(p *page) { writeSettings(p, f) }},
 		{"apis", "docs/reference/apis.md", func(p *page) { writeAPIs(p, f.APIs) }},
-		{"handlers", handlersPage, func(p *page) { writeHandlers(p, f.APIs) }},
+		{"requests", "docs/reference/" + requestsPage, func(p *page) { writeRequests(p, f.APIs) }},
 		{"commands", "docs/reference/commands.md", func(p *page) { writeCommands(p, f.Command, logTool) }},
 		{"chart", "docs/reference/chart.md", writeChart},
 		{"crds", "docs/reference/crds.md", func(p *page) { writeCRDs(p, f.TopicKeys...) }},

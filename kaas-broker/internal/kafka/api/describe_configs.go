@@ -12,7 +12,7 @@ package api
 //   - Topic and broker keys that came after Kafka 3.7 are returned only if they are set or named.
 //   - An unknown resource type fails alone (Kafka fails the whole request).
 //   - Asked about another broker, a broker returns that broker's dynamic settings (Kafka refuses).
-//   - The loggers are those of kaas (package loglevel).
+//   - The loggers are those of kaas.
 //   - If a request repeats a resource very often, the further repetitions are refused.
 //   - kaas's own broker keys are returned if they are named, or all of them for the name "kaas.*".
 // A request without resources may carry one of kaas's own operations in a tagged field.

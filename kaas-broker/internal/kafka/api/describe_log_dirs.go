@@ -14,7 +14,7 @@ package api
 // A partition that is moving has a second entry on the target volume, with IsFuture and the bytes
 // copied so far.
 //
-// A tiered partition counts only its local bytes. Package adminapi describes a request for the rest.
+// A tiered partition counts only its local bytes.
 //
 // Deviations:
 //   - The offset lag of a moving partition is estimated from its bytes.

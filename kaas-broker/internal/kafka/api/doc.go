@@ -1,7 +1,7 @@
 // Package api answers Kafka requests: one file per API, which opens with the key, the versions and
 // where kaas deviates from Apache Kafka: from 3.7 in the versions that it has, and from 4.3 in
-// newer ones. The files kaas_* serve the requests of package adminapi. What several APIs share is in
-// a file named for it, such as authorizer.go, claim.go and hold.go.
+// newer ones. Those comments become docs/reference/requests.md, so they are written for users. What
+// several APIs share is in a file named for it, such as authorizer.go, claim.go and hold.go.
 //
 // [New] takes what the handlers work on ([Deps], small interfaces). [Handlers.Table] has a [Route]
 // for each API: its handler, and whether it runs on the active controller.

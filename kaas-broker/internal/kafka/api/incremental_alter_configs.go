@@ -3,8 +3,8 @@ package api
 // IncrementalAlterConfigs, key 44, v0-v1 (KIP-339).
 //
 // The changes of one resource are atomic, and are durable and in effect when the response is sent.
-// Deleting a key that is unset or unknown succeeds. Brokers take only dynamic settings (KIP-226);
-// package brokerconfig decides which are refused. Log levels (KIP-412) apply only to the process
+// Deleting a key that is unset or unknown succeeds. Brokers take only dynamic settings (KIP-226),
+// and refuse the others. Log levels (KIP-412) apply only to the process
 // that receives the request. A group's settings (KIP-848) may be set before the group exists, and
 // stay when it is deleted.
 //

@@ -27,7 +27,7 @@ package api
 //   - In v10 and v11, topics by id or without a name get INVALID_REQUEST as in Kafka, but the
 //     response still lists the brokers.
 //   - Up to v8, a partition with LEADER_NOT_AVAILABLE names a live broker as its leader (Kafka:
-//     -1); see metadataRetriesWithoutLeader.
+//     -1), because kafka-go would fail the write at once.
 
 import (
 	"context"
