@@ -72,8 +72,12 @@ KAFKA_VERSIONS := 3.7.2 4.3.1 4.4.0
 TOOL_VERSIONS  := $(or $(KAFKA_VERSION),$(KAFKA_VERSIONS))
 # The file systems of the file-systems suite. One that cannot be installed is skipped; JuiceFS needs juicefs on the PATH.
 FILE_SYSTEMS ?= gluster juicefs moosefs ceph seaweedfs passthrough
-# The cells of `make nfs-matrix`, for example CELLS='newest-ceph 6.12-*'; all unless set.
-CELLS ?=
+# The jobs of `make nightly`; all unless set. A name repeats its job, and a pattern such as 'nfs-*' only selects.
+JOB ?=
+# It starts no job that is expected to end after this time, for example WITHIN=90m. WITHIN=0 only prints the table.
+WITHIN ?=
+# The folder of its results and logs; nightly in the clone's .git unless set.
+RESULTS ?=
 
 export FUZZTIME TOOLS MODULES TIER BASE
 # Maven runs for seconds, so the JVM's optimizing compiler only costs time.
@@ -138,7 +142,7 @@ docs: ## Builds the manual into .cache/site
 
 .PHONY: format
 format: tools ## Formats all Go files
-	$(CACHE)/bin/gofumpt -w $(shell scripts/modules.sh all) rigs tools/docs tools/inventory tools/release
+	$(CACHE)/bin/gofumpt -w $(shell scripts/modules.sh all) rigs tools/docs tools/inventory tools/jobs tools/release
 
 .PHONY: clean
 clean: ## Removes what was built and installed here
@@ -177,8 +181,7 @@ suite-portable: ## The storage backend of macOS, also on Linux; TIER=nightly add
 
 # These tests often wait for timeouts, so more packages run than there are cores. upgrade waits
 # longest, and starts first. With empty caches it also compiles the last release.
-suite-clients: client-suites $(if $(WHOLE),canary-clients) build ## Real Kafka clients against bin/kaas
-	$(if $(WHOLE),@scripts/dependencies.sh qemu-aarch64=qemu-user && scripts/promtool.sh $(CACHE)/bin prometheus)
+suite-clients: client-suites build ## Real Kafka clients against bin/kaas
 	cd kaas-broker/tests && KAAS_BIN=$${KAAS_BIN:-$(ROOT)/bin/kaas} KAAS_REQUIRE_CLIENTS=1 GOWORK=auto ../../$(TIMED) clients \
 		go test -count 1 -p $$(($$(getconf _NPROCESSORS_ONLN) + $(if $(WHOLE),1,2))) -timeout $(if $(WHOLE),4h,1h) $(CLIENTS) ./upgrade ./...
 
@@ -195,11 +198,6 @@ suite-operations: dependencies ## Mixes all features in seeded scripts; OPERATIO
 	cd kaas-broker/tests && TIER=nightly KAAS_SEEDS=$(OPERATIONS) GOWORK=auto ../../$(TIMED) "scripts of operations" \
 		go test -count 1 -timeout 24h -run 'TestOperations$$' ./operations
 
-suite-cluster-race: client-suites ## Kills the brokers of a cluster under load, with the race detector
-	CGO_ENABLED=1 $(GO) build -race -o bin/kaas-race ./kaas-broker/cmd/kaas
-	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race KAAS_FAULT='all brokers' CGO_ENABLED=1 GOWORK=auto ../../$(TIMED) "cluster race" \
-		go test -count 1 -race -timeout $(if $(WHOLE),1h,10m) $(CLIENTS) ./cluster
-
 suite-file-systems: dependencies ## Kills and freezes brokers on each of FILE_SYSTEMS, as root; 2 to 5 minutes each
 	@scripts/dependencies.sh ip=iproute2 fusermount3=fuse3 restic=restic
 	cd kaas-broker/tests && KAAS_FILE_SYSTEMS='$(FILE_SYSTEMS)' GOWORK=auto ../../$(TIMED) "shared file systems" \
@@ -212,25 +210,6 @@ suite-chart: ## Renders the Helm chart with valid and invalid values, and tests 
 
 suite-kubernetes: $(KAFKA)/.complete $(if $(WHOLE),$(JAVA)/.complete) ## Installs the chart on Kubernetes and injects failures; KUBECONFIG selects your own cluster
 	@KAFKA_HOME=$(ROOT)/$(KAFKA) scripts/test-kubernetes.sh
-
-suite-kubernetes-nodes: $(KAFKAS)/4.3.1/.complete ## Cuts off, powers off and drains nodes of rigs/k8s-rig under three brokers
-	@KAFKA_HOME=$(ROOT)/$(KAFKAS)/4.3.1 scripts/test-kubernetes.sh nodes
-
-suite-kubernetes-ipv6: ## Installs the chart on an IPv6-only node of rigs/k8s-rig
-	@scripts/test-kubernetes.sh ipv6
-
-suite-kubernetes-newest: $(KAFKA)/.complete ## Runs the kubernetes suite with a newer API server, which it compiles
-	@KAFKA_HOME=$(ROOT)/$(KAFKA) scripts/test-kubernetes.sh newest
-
-suite-kubernetes-upgrade: ## Upgrades the last release on rigs/k8s-rig and rolls it back, under load
-	@scripts/test-kubernetes.sh upgrade
-
-suite-install: dependencies ## Follows docs/start/install.md, and makes a release, on a temporary clone of HEAD
-	cd tools/release && KAAS_DIST=$(ROOT)/$(CACHE)/dist KAAS_SAMPLE_RELEASE=$(if $(WHOLE),,1) GOWORK=off \
-		../../$(TIMED) "install and release" go test -count 1 -timeout 80m ./...
-
-suite-packaged-chart: ## Installs the chart and the image that the install suite has built on Kubernetes
-	$(TIMED) "packaged chart" scripts/test-packaged-chart.sh $(CACHE)/dist
 
 suite-image: ## Builds the Dockerfile and runs its programs; needs Docker
 	$(TIMED) Dockerfile scripts/test-image.sh
@@ -245,30 +224,10 @@ suite-schedules: dependencies ## Every schedule, power cut and failure of the lo
 	cd kaas-coordinator && TIER=nightly GOWORK=auto ../$(TIMED) "schedules of the coordinator" \
 		go test -count 1 -run 'CrashAtEveryCall|UnderChaos' .
 
-suite-damage: build ## Every cell of the matrices of damaged files and full volumes; some need root
-	cd kaas-broker/tests && TIER=nightly GOWORK=auto ../../$(TIMED) "damaged and full volumes" \
-		go test -count 1 -p 1 -timeout 60m $(CLIENTS) ./damage ./fullvolume
-
-suite-mutations: dependencies ## Removes each safety rule of the log engine from the source, and requires a test to fail
-	cd kaas-storage && TIER=soak GOWORK=auto go test -count 1 -timeout 60m -v ./internal/interleaving/mutations
-
-# The race detector makes a broker ten times as slow and large, so a test opts in with the comment
-# //testtier:race. Those that bound memory, or whose clients give up or mostly start, do not.
-suite-clients-race: client-suites suite-cluster-race ## A part of each client suite with the race detector
-	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race TIER=nightly KAAS_SEEDS=10 KAAS_REQUIRE_CLIENTS=1 CGO_ENABLED=1 GOWORK=auto ../../$(TIMED) "clients race" \
-		go test -count 1 -race -timeout 1h -run "^($$(sed -n '/^\/\/testtier:race$$/{n;s/^func \([[:alnum:]]*\).*/\1/p;}' */*_test.go | paste -sd '|' -))$$" \
-		$(CLIENTS) ./transcripts ./exactlyonce ./hostile ./clients
-
 # With -short, the tests of the soak tier keep their usual number of rounds.
 suite-clients-long: client-suites build ## The long tests of mirrors, tiered storage, Streams, Connect and groups
 	cd kaas-broker/tests && TIER=soak KAAS_REQUIRE_CLIENTS=1 GOWORK=auto ../../$(TIMED) "long runs of clients" \
 		go test -count 1 -short -timeout 90m -p 1 -parallel 4 -v $(CLIENTS) ./clients ./cluster ./commandline ./mirror ./tiering
-
-suite-recipes: build ## The pages of docs/migrate with Apache Kafka, MirrorMaker, Connect and a schema registry
-	@scripts/dependencies.sh javac=default-jdk-headless mvn=maven curl=curl python3=python3
-	@python3 -c 'import ensurepip' 2>/dev/null || scripts/dependencies.sh no-such-command=python3-venv
-	cd kaas-broker/tests && TIER=soak KAAS_REQUIRE_CLIENTS=1 GOWORK=auto ../../$(TIMED) recipes \
-		go test -count 1 -timeout 40m -run TestRecipe -v $(CLIENTS) ./readme
 
 suite-hostile: build ## Sends malformed and excessive requests to bin/kaas; 15 minutes
 	cd kaas-broker/tests && TIER=soak GOWORK=auto ../../$(TIMED) hostile go test -count 1 -timeout 60m $(CLIENTS) ./hostile
@@ -277,6 +236,11 @@ suite-%:
 	@echo 'SUITE is "$*": want one of $(SUITES)' >&2; exit 2
 
 ##@ Other tests
+
+.PHONY: nightly
+nightly: dependencies ## Runs the nightly jobs that have no result for this code, and prints the table; JOB and WITHIN select
+	@GOWORK=off go build -C tools/jobs -o '$(TOOLS)/' .
+	@set -f; exec $(CACHE)/bin/jobs $(if $(WITHIN),-within '$(WITHIN)') -results '$(RESULTS)' $(JOB)
 
 .PHONY: module
 module: check-tier ## Runs the CI job of MODULES=kaas-storage: builds, lints and tests it without the workspace
@@ -298,15 +262,10 @@ fuzz: check-tier ## Runs every fuzz target for FUZZTIME
 nfs: dependencies ## Crashes, freezes and disconnects brokers and their NFS server, in virtual machines; more than an hour
 	@scripts/nfs.sh
 
-.PHONY: nfs-matrix
-nfs-matrix: dependencies ## Tests each kernel with each file server, in virtual machines; CELLS selects
-	@set -f; $(TIMED) "kernels and file servers" scripts/nfs-matrix.sh $(CELLS)
-
 .PHONY: soak
-soak: client-suites build ## Repeats the failure tests many times; takes a night
+soak: client-suites build bin/kaas-race ## Repeats the failure tests many times; takes a night
 	cd kaas-storage && TIER=soak KAAS_SEEDS=$(SEEDS) KAAS_RUNS=$(SEEDS) GOWORK=auto ../$(TIMED) "owners interleaved" \
 		go test -count 1 -timeout 90m ./internal/enginetest ./internal/interleaving ./internal/interleaving/journaled
-	CGO_ENABLED=1 $(GO) build -race -o bin/kaas-race ./kaas-broker/cmd/kaas
 	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race TIER=soak KAAS_REQUIRE_CLIENTS=1 GOWORK=auto ../../$(TIMED) "kills and frozen brokers" \
 		go test -count 1 -p 1 -timeout 90m -run 'Outlive|Frozen|Churn|ExactlyOnce' -v ./clients ./exactlyonce
 	cd kaas-broker/tests && TIER=nightly KAAS_SEED=$${KAAS_SEED:-$$RANDOM} KAAS_CLUSTER_TIME=$(CLUSTER_TIME) KAAS_REQUIRE_CLIENTS=1 GOWORK=auto ../../$(TIMED) "cluster whose brokers are killed" \
@@ -319,12 +278,15 @@ soak: client-suites build ## Repeats the failure tests many times; takes a night
 		go test -count 1 -timeout 0 -parallel 8 -v ./tiering
 	cd kaas-broker/tests && TIER=soak KAAS_CLUSTER_TIME=$(CLUSTER_TIME) GOWORK=auto ../../$(TIMED) endurance \
 		go test -count 1 -timeout 0 -v ./endurance
-	$(MAKE) suite-hostile suite-damage suite-mutations
-	cd kaas-broker/tests && TIER=soak GOWORK=auto ../../$(TIMED) "mistakes in simulated clusters" \
-		go test -count 1 -p 1 -timeout 3h -run 'Found$$' -v ./simulation ./exactlyonce ./operations
+	$(MAKE) suite-hostile
 	cd kaas-broker/tests && TIER=nightly KAAS_SEEDS=$(FEATURE_SEEDS) GOWORK=auto ../../$(TIMED) "simulated share groups, mirrors and snapshots" \
 		go test -count 1 -timeout 24h -run '^Test(ShareGroup|Mirror|Snapshots)$$' -v ./simulation
 	$(MAKE) suite-simulation SIMULATION=$(SIMULATED)
+
+.PHONY: bin/kaas-race
+bin/kaas-race:
+	@scripts/dependencies.sh gcc=build-essential
+	CGO_ENABLED=1 $(GO) build -race -o $@ ./kaas-broker/cmd/kaas
 
 ##@ Benchmarks
 
@@ -370,6 +332,7 @@ lint-modules: tools ## The part of lint for the Go modules of the product
 lint-support: tools ## The part of lint for tools, rigs, scripts and the status page
 	cd tools/release && ../../scripts/module.sh format lint
 	cd tools/inventory && ../../scripts/module.sh format lint
+	cd tools/jobs && ../../scripts/module.sh format lint
 	cd tools/docs && ../../scripts/module.sh format lint
 	scripts/lint-rigs.sh
 	scripts/lint-scripts.sh
@@ -404,7 +367,8 @@ check-docs: ## Checks links, cited paths and commands of the manual, and the nam
 	$(TIMED) documentation scripts/check-docs.sh
 
 .PHONY: check-workflows
-check-workflows: tools ## Checks the GitHub workflows
+check-workflows: tools ## Checks the GitHub workflows, and that the nightly jobs run each test once
+	cd tools/jobs && GOWORK=off go test -count 1 .
 	$(TIMED) "workflows run each stage" scripts/check-workflows.sh
 	$(TIMED) actionlint $(CACHE)/bin/actionlint
 
@@ -490,8 +454,9 @@ dependencies: ## Installs what the unit tests need, or names it
 	@scripts/go-version.sh
 
 .PHONY: client-suites
-client-suites: python-clients $(NODE)/.complete $(JAVA)/.complete $(WATCH) ## Installs the clients that the clients suite runs
+client-suites: python-clients $(NODE)/.complete $(JAVA)/.complete $(WATCH) $(if $(WHOLE),canary-clients) ## Installs the clients that the clients suite runs
 	@scripts/dependencies.sh go=golang git=git kcat=kcat restic=restic curl=curl jq=jq ss=iproute2 setpriv=util-linux chromium=chromium java=default-jre-headless mvn=maven
+	$(if $(WHOLE),@scripts/dependencies.sh qemu-aarch64=qemu-user && scripts/promtool.sh $(CACHE)/bin prometheus)
 
 .PHONY: canary-clients
 canary-clients: python-clients ## Installs the further clients of the failover benchmarks, which need Node.js 22.22

@@ -27,5 +27,6 @@ untagged:
   - tools/crds
   - tools/docs
   - tools/inventory
+  - tools/jobs
   - tools/lint
   - tools/release

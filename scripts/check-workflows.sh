@@ -11,10 +11,9 @@ while read -r file; do
   grep -qE "^  (- )?$(dirname "$file")(:|\$)" versions.yaml || problem "$(dirname "$file"): not in versions.yaml"
 done < <(git ls-files '*go.mod' ':!rigs')
 
-in_nightly=$(sed -n '/^stage_nightly/,/^}/s/^ *for name in//p' .ci/run)
 in_module='lint unit race fuzz' # see CHECKS in the Makefile
 while read -r stage; do
-  ! grep -qw "$stage" <<<"$in_nightly $in_module" || continue
+  ! grep -qw "$stage" <<<"$in_module" || continue
   grep -qE "(stages:[a-z ]*|\.ci/run) $stage( |\$)" .github/workflows/* || problem "no workflow runs the stage $stage"
 done < <(sed -n 's/^stage_\([a-z]*\)().*/\1/p' .ci/run)
 

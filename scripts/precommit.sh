@@ -41,7 +41,7 @@ done < <(changed)
 
 steps=(check-docs)
 if touches '^(scripts|rigs|tools|deploy)/.*\.(py|go)$|\.sh$|^\.ci/|/statuspage/assets/'; then steps+=(lint-support); fi
-if touches '^\.(github|ci)/|^versions\.yaml'; then steps+=(check-workflows); fi
+if touches '^\.(github|ci)/|^versions\.yaml|^tools/jobs/|_test\.go$'; then steps+=(check-workflows); fi
 # The list of settings is generated, and generate-chart has checked it.
 if changed | grep -v '/broker-keys\.yaml$' | grep '^deploy/helm/' >/dev/null; then steps+=(suite-chart); fi
 MODULES=$(changed | scripts/modules.sh affected | xargs)

@@ -1,11 +1,14 @@
 #!/usr/bin/env bash
-# test-kubernetes.sh [build|nodes|upgrade|ipv6|newest|FLAG...]: installs the chart on a real Kubernetes and runs
-# kaas-k8s/tests there, with these flags of a Go test binary. "build" only installs the programs of
-# rigs/k8s-rig: from conda-forge where micromamba is present, else by compiling them.
-# "nodes" runs only the tests of node failures and DNS caches, "upgrade" those of a rollback, and
-# "ipv6" that of an IPv6-only node, each always on the rig. "newest" runs the tests of a change there
-# with the API server that rigs/k8s-rig/mods/kubernetes pins, which is newer than conda-forge's.
-# For the other tests, a machine without cgroup v1 uses kind.
+# test-kubernetes.sh [MODE] [FLAG...]: installs the chart on a real Kubernetes and runs kaas-k8s/tests
+# there, with these flags of a Go test binary. A machine without cgroup v1 uses kind instead of
+# rigs/k8s-rig. The nightly jobs use these modes:
+#   build      only installs the rig's programs: from conda-forge where micromamba is present, else by compiling them
+#   manifests  only the tests of the CRDs and of the chart's values, which need no cluster
+#   live       only the others
+#   nodes      always on the rig, with further nodes and a DNS cache
+#   upgrade    always on the rig, with the last release
+#   ipv6       always on the rig, with an IPv6-only node
+#   newest     the tests of a change on the rig, with the newer API server that rigs/k8s-rig/mods/kubernetes pins
 # KUBECONFIG            a cluster to use instead of the rig; see kaas-k8s/tests/README.md
 # KAAS_KEEP_KUBERNETES  1 leaves the rig or kind up, or the tests' objects in the cluster
 # TIER                  nightly adds tests, also with real add-ons; soak adds an upgrade and long outages
@@ -108,7 +111,7 @@ test_on_kind() {
   local kind=$PWD/scripts/kind.sh
   export PATH=$home/bin:$PATH
   install_rig chart
-  test_manifests
+  [[ $mode == live ]] || test_manifests
   KUBECONFIG=$("$kind" up)
   export KUBECONFIG
   # shellcheck disable=SC2064 # the variable is local
@@ -158,27 +161,27 @@ test_on_rig() {
   install_addons
   start_rig_without_dns_cache
   [[ ${TIER:-} != soak ]] || load_previous
-  test_manifests || status=$?
+  [[ $mode == live ]] || test_manifests || status=$?
   run_on_rig "kaas on Kubernetes" -test.parallel 32 "$@" || status=$?
   return "$status"
 }
 
 test_nodes() {
   start_rig
-  KAAS_LIVE_NODE_SCRIPT=$rig/node.sh run_on_rig "node failures" -test.run '^Test(.*BehindDNSCache|NodeFailures)$' "$@"
+  KAAS_LIVE_NODE_SCRIPT=$rig/node.sh run_on_rig "node failures" "$@"
 }
 
 test_upgrade() {
   start_rig_without_dns_cache
   load_previous
   [[ -n ${KAAS_LIVE_PREVIOUS_CHART:-} ]] || exit 1
-  run_on_rig "upgrade and rollback" -test.run '^Test(UpgradeAndRollback|UpgradeWith.*|TeamsInRollbackAndOutage)$' "$@"
+  run_on_rig "upgrade and rollback" "$@"
 }
 
 test_ipv6() {
   export KAAS_RIG_IP_FAMILY=IPv6
   start_rig_without_dns_cache
-  run_on_rig "an IPv6-only node" -test.run '^TestIPv6Only$' "$@"
+  run_on_rig "an IPv6-only node" "$@"
 }
 
 test_newest() {
@@ -208,20 +211,24 @@ test_on_cluster() {
   "$timed" "kaas on Kubernetes" "$made/live.test" -test.v -test.timeout "$timeout" "$@"
 }
 
-if [[ ${1:-} == build ]]; then
-  if has_cgroup_v1; then install_rig all; else install_rig chart; fi
-elif [[ ${1:-} == nodes ]]; then
-  test_nodes "${@:2}"
-elif [[ ${1:-} == upgrade ]]; then
-  test_upgrade "${@:2}"
-elif [[ ${1:-} == ipv6 ]]; then
-  test_ipv6 "${@:2}"
-elif [[ ${1:-} == newest ]]; then
-  test_newest "${@:2}"
-elif [[ -n ${KUBECONFIG:-} ]]; then
-  test_on_cluster "$@"
-elif has_cgroup_v1; then
-  test_on_rig "$@"
-else
-  test_on_kind "$@"
-fi
+test_anywhere() {
+  if [[ -n ${KUBECONFIG:-} ]]; then
+    test_on_cluster "$@"
+  elif has_cgroup_v1; then
+    test_on_rig "$@"
+  else
+    test_on_kind "$@"
+  fi
+}
+
+mode=${1:-}
+case $mode in
+  build) if has_cgroup_v1; then install_rig all; else install_rig chart; fi ;;
+  manifests)
+    install_rig chart
+    test_manifests
+    ;;
+  live) test_anywhere "${@:2}" ;;
+  nodes | upgrade | ipv6 | newest) "test_$mode" "${@:2}" ;;
+  *) test_anywhere "$@" ;;
+esac

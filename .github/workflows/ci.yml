@@ -27,7 +27,7 @@ jobs:
         module: ${{ fromJSON(needs.modules.outputs.list) }}
     uses: ./.github/workflows/stages.yml
     with:
-      stages: module
+      command: .ci/run module
       modules: ${{ matrix.module }}
   repository:
     strategy:
@@ -44,6 +44,8 @@ jobs:
           - stages: image
     uses: ./.github/workflows/stages.yml
     with:
-      stages: ${{ matrix.stages }}
+      command: .ci/run ${{ matrix.stages }}
   nfs:
     uses: ./.github/workflows/nfs.yml
+    with:
+      command: .ci/run nfs

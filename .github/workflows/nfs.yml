@@ -1,11 +1,11 @@
-# Runs the stage nfs of .ci/run. Its rig takes packages from Debian, so it runs in a container.
+# Runs tests on the NFS rig, which takes packages from Debian and so needs a container.
 name: nfs
 on:
   workflow_call:
     inputs:
-      tier:
-        description: change for the sample, or nightly for the matrix of kernels and file servers
-        default: change
+      command:
+        description: a call of .ci/run or of make nightly
+        required: true
         type: string
       minutes:
         description: time limit
@@ -18,15 +18,15 @@ jobs:
     runs-on: ubuntu-24.04
     container:
       image: debian:12
-      # --init reaps the virtual machines that tests power off. The other options let the matrix
+      # --init reaps the virtual machines that tests power off. The other options let tests
       # mount the simulated file server with FUSE.
       options: --init --device /dev/fuse --cap-add SYS_ADMIN --security-opt apparmor=unconfined
     timeout-minutes: ${{ inputs.minutes }}
     env:
-      TIER: ${{ inputs.tier }}
+      COMMAND: ${{ inputs.command }}
     steps:
       # Without git, the checkout would be no clone.
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v6
       - uses: actions/setup-go@v6
         with:
@@ -35,4 +35,4 @@ jobs:
           cache-dependency-path: "**/go.sum"
       - run: |
           git config --global --add safe.directory "$PWD"
-          .ci/run nfs
+          bash -c "$COMMAND"

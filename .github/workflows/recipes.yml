@@ -1,9 +1,6 @@
-# Follows the migration guides.
+# Follows the migration guides when they change. These jobs also run each night.
 name: recipes
 on:
-  schedule:
-    - cron: "17 3 * * 1"
-  workflow_dispatch:
   pull_request:
     paths:
       - docs/migrate/**
@@ -15,4 +12,4 @@ jobs:
   recipes:
     uses: ./.github/workflows/stages.yml
     with:
-      stages: recipes
+      command: make nightly JOB="recipes-migration recipes-others"

@@ -1,28 +1,24 @@
-# Runs stages of .ci/run on one machine. The other workflows call it.
+# Runs stages of .ci/run, or nightly jobs, as root on one machine. The other workflows call it.
 name: stages
 on:
   workflow_call:
     inputs:
-      stages:
-        description: stages of .ci/run, separated by spaces
+      command:
+        description: a call of .ci/run or of make nightly
         required: true
         type: string
       modules:
         description: folders of the modules to check; all if empty
         default: ""
         type: string
-      minutes:
-        description: time limit
-        default: 60
-        type: number
 permissions:
   contents: read
 jobs:
   run:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ inputs.minutes }}
+    timeout-minutes: 60
     env:
-      STAGES: ${{ inputs.stages }}
+      COMMAND: ${{ inputs.command }}
       MODULES: ${{ inputs.modules }}
     steps:
       - uses: actions/checkout@v6
@@ -36,12 +32,17 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: "17"
+          java-version: "25"
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "26"
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       # Root installs packages and mounts file systems. Git trusts only a clone of its own user.
       - run: |
           sudo chown -R root .
-          read -ra stages <<<"$STAGES"
-          sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/run "${stages[@]}"
+          sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" bash -c "$COMMAND"
       # The runner saves Go's caches as its own user. A stage need not have created them.
       - if: always()
         run: |

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 )
@@ -24,12 +23,8 @@ type platform struct{ os, arch string }
 
 func (p platform) env() []string { return []string{"GOOS=" + p.os, "GOARCH=" + p.arch} }
 
-// archivePlatforms are the targets of a release. Each takes minutes to compile, so below the
-// nightly tier the test sets KAAS_SAMPLE_RELEASE to get only one.
+// archivePlatforms are the targets of a release.
 func archivePlatforms() []platform {
-	if os.Getenv("KAAS_SAMPLE_RELEASE") == "1" {
-		return []platform{{"linux", runtime.GOARCH}}
-	}
 	return []platform{{"linux", "amd64"}, {"linux", "arm64"}, {"darwin", "amd64"}, {"darwin", "arm64"}, {"windows", "amd64"}}
 }
 

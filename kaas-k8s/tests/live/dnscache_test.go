@@ -21,10 +21,10 @@ import (
 func TestRestartsBehindDNSCache(t *testing.T) {
 	needRig(t, "resolves the names of pods")
 	if os.Getenv("KAAS_LIVE_NODE_SCRIPT") == "" {
-		t.Skip("takes minutes and needs the rig's DNS cache: `make test SUITE=kubernetes-nodes` runs it, as does the nightly stage")
+		t.Skip("takes minutes and needs the rig's DNS cache: `make nightly JOB=kubernetes-nodes` runs it")
 	}
 	if os.Getenv("KAFKA_HOME") == "" {
-		t.Fatal("KAFKA_HOME is not set: `make test SUITE=kubernetes-nodes` installs Apache Kafka's tools")
+		t.Fatal("KAFKA_HOME is not set: `make nightly JOB=kubernetes-nodes` installs Apache Kafka's tools")
 	}
 	n := newNamespace(t, "dns-cache")
 	n.install(sharedStorage(), "broker.replicaCount=3,broker.resources.requests.cpu=250m")

@@ -11,7 +11,7 @@ import (
 func TestIPv6Only(t *testing.T) {
 	needRig(t, "needs a node without IPv4")
 	if os.Getenv("KAAS_RIG_IP_FAMILY") != "IPv6" {
-		t.Skip("needs its own cluster: `make test SUITE=kubernetes-ipv6` runs it, as does the nightly stage")
+		t.Skip("needs its own cluster: `make nightly JOB=kubernetes-ipv6` runs it")
 	}
 	n := newNamespace(t, "ipv6")
 	n.install(sharedStorage(), "broker.replicaCount=3,broker.minReadySeconds=1", "listeners[0].name=plain,listeners[0].port=9092",

@@ -18,7 +18,7 @@ const clientWaitLimit = 5 * time.Second
 func TestRolloutAfterEvictionBehindDNSCache(t *testing.T) {
 	needRig(t, "resolves the names of pods")
 	if os.Getenv("KAAS_LIVE_NODE_SCRIPT") == "" || os.Getenv("KAFKA_HOME") == "" {
-		t.Skip("needs the rig's DNS cache and Kafka's tools: `make test SUITE=kubernetes-nodes` runs it, as does the nightly stage")
+		t.Skip("needs the rig's DNS cache and Kafka's tools: `make nightly JOB=kubernetes-nodes` runs it")
 	}
 	n := newNamespace(t, "last-broker")
 	n.install(sharedStorage(), "broker.replicaCount=2,broker.resources.requests.cpu=250m,operator.enabled=false")

@@ -11,7 +11,7 @@ import (
 func TestUpgradeWithBackupAndOperator(t *testing.T) {
 	previousChart, previousImage := os.Getenv("KAAS_LIVE_PREVIOUS_CHART"), os.Getenv("KAAS_LIVE_PREVIOUS_IMAGE")
 	if previousChart == "" || os.Getenv("KAAS_LIVE_RESTIC") == "" {
-		t.Skip("no previous version or no restic: `make test SUITE=kubernetes-upgrade` provides both")
+		t.Skip("no previous version or no restic: `make nightly JOB=kubernetes-upgrade` provides both")
 	}
 	n := newNamespace(t, "upgrade-halted")
 	chart, image := os.Getenv("KAAS_LIVE_CHART"), os.Getenv("KAAS_LIVE_IMAGE")

@@ -17,7 +17,7 @@ import (
 func TestNodeFailures(t *testing.T) {
 	needRig(t, "adds nodes, cuts them off and powers them off")
 	if os.Getenv("KAAS_LIVE_NODE_SCRIPT") == "" {
-		t.Skip("takes minutes and leaves further nodes in the cluster: `make test SUITE=kubernetes-nodes` runs it, as does the nightly stage")
+		t.Skip("takes minutes and leaves further nodes in the cluster: `make nightly JOB=kubernetes-nodes` runs it")
 	}
 	n := newNamespace(t, "nodes")
 	for _, node := range []string{"rig-node2", "rig-node3", "rig-node4"} {

@@ -15,7 +15,7 @@ const oldCRD = "the CRD is older than this broker"
 func TestUpgradeAndRollback(t *testing.T) {
 	previousChart, previousImage := os.Getenv("KAAS_LIVE_PREVIOUS_CHART"), os.Getenv("KAAS_LIVE_PREVIOUS_IMAGE")
 	if previousChart == "" {
-		t.Skip("no previous version: `make test SUITE=kubernetes-upgrade` builds it from git")
+		t.Skip("no previous version: `make nightly JOB=kubernetes-upgrade` builds it from git")
 	}
 	n := newNamespace(t, "upgrade")
 	chart, image := os.Getenv("KAAS_LIVE_CHART"), os.Getenv("KAAS_LIVE_IMAGE")
@@ -95,7 +95,7 @@ spec:
 func TestUpgradeWithProductionValues(t *testing.T) {
 	previousChart, previousImage := os.Getenv("KAAS_LIVE_PREVIOUS_CHART"), os.Getenv("KAAS_LIVE_PREVIOUS_IMAGE")
 	if previousChart == "" {
-		t.Skip("no previous version: `make test SUITE=kubernetes-upgrade` builds it from git")
+		t.Skip("no previous version: `make nightly JOB=kubernetes-upgrade` builds it from git")
 	}
 	n := newNamespace(t, "upgrade-production")
 	chart, image := os.Getenv("KAAS_LIVE_CHART"), os.Getenv("KAAS_LIVE_IMAGE")

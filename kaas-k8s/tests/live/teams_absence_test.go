@@ -41,7 +41,7 @@ func TestTeamsInRollbackAndOutage(t *testing.T) {
 	previousChart, previousImage := os.Getenv("KAAS_LIVE_PREVIOUS_CHART"), os.Getenv("KAAS_LIVE_PREVIOUS_IMAGE")
 	server, err := strconv.Atoi(os.Getenv("KAAS_LIVE_APISERVER"))
 	if previousChart == "" || err != nil || testtier.Soaking() {
-		t.Skip("runs last in `make test SUITE=kubernetes-upgrade`, because it freezes the API server")
+		t.Skip("runs last in `make nightly JOB=kubernetes-upgrade`, because it freezes the API server")
 	}
 	n, owner, reader := newNamespace(t, "rollback"), newNamespace(t, "owner"), newNamespace(t, "reader")
 	chart, image := os.Getenv("KAAS_LIVE_CHART"), os.Getenv("KAAS_LIVE_IMAGE")

@@ -2,6 +2,7 @@ package mutations
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -84,14 +86,35 @@ func TestMutationsApply(t *testing.T) {
 	}
 }
 
+// TestMutationsAreFound tries all mutations that need no rig, or part KAAS_PART of KAAS_PARTS.
 func TestMutationsAreFound(t *testing.T) {
 	testtier.Soak(t) // compiles the engine once for each mutation
+	part, partErr := strconv.Atoi(cmp.Or(os.Getenv("KAAS_PART"), "1"))
+	parts, partsErr := strconv.Atoi(cmp.Or(os.Getenv("KAAS_PARTS"), "1"))
+	if partErr != nil || partsErr != nil || part < 1 || part > parts {
+		t.Fatal("KAAS_PART must be a number from 1 to KAAS_PARTS")
+	}
+	var chosen []mutation
+	for i, m := range table {
+		if m.dir != onRig && i%parts == part-1 {
+			chosen = append(chosen, m)
+		}
+	}
+	requireFound(t, chosen)
+}
+
+func TestMutationsAreFoundOnNFS(t *testing.T) {
+	if os.Getenv("KAAS_NFS_RIG") == "" {
+		t.Skip("set KAAS_NFS_RIG to the folder of a rig whose virtual machines are up, or run `make nfs`")
+	}
+	requireFound(t, slices.DeleteFunc(slices.Clone(table), func(m mutation) bool { return m.dir != onRig }))
+}
+
+func requireFound(t *testing.T, mutations []mutation) {
+	t.Helper()
 	needRepository(t)
-	for _, m := range table {
+	for _, m := range mutations {
 		t.Run(m.name, func(t *testing.T) {
-			if m.dir == onRig && os.Getenv("KAAS_NFS_RIG") == "" {
-				t.Skip("set KAAS_NFS_RIG to the folder of a rig whose virtual machines are up")
-			}
 			pattern := "^" + strings.ReplaceAll(m.test, "/", "$/^") + "$"
 			command := exec.CommandContext(t.Context(), "go", "test", "-count", "1", "-vet", "off", "-timeout", "5m",
 				"-overlay", writeOverlay(t, m), "-run", pattern, ".")

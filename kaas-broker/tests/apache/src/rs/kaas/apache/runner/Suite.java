@@ -22,6 +22,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.utils.Utils;
 import rs.kaas.apache.runner.Result.Outcome;
@@ -54,7 +55,7 @@ public final class Suite {
         int workers = Integer.parseInt(arguments[3]);
         try {
             suite = new Suite(Path.of(arguments[0]), Path.of(arguments[1]), arguments[2]);
-            jobs = suite.select(arguments[4]);
+            jobs = part(suite.select(arguments[4]));
         } catch (IllegalArgumentException e) {
             System.err.println(e.getMessage());
             System.exit(2);
@@ -80,6 +81,17 @@ public final class Suite {
             default -> Stream.of(choice.strip().split("\\s+"));
         };
         return Job.select(catalog, matching(words));
+    }
+
+    /** Returns part KAAS_PART of KAAS_PARTS. The jobs are dealt out by size, so each part gets some of the largest. */
+    private static List<Job> part(List<Job> jobs) {
+        int part = Integer.parseInt(System.getenv().getOrDefault("KAAS_PART", "1"));
+        int parts = Integer.parseInt(System.getenv().getOrDefault("KAAS_PARTS", "1"));
+        if (part < 1 || part > parts) {
+            throw new IllegalArgumentException("KAAS_PART must be a number from 1 to KAAS_PARTS");
+        }
+        List<Job> sorted = jobs.stream().sorted(Comparator.comparingInt((Job job) -> -job.methods().size()).thenComparing(Job::line)).toList();
+        return IntStream.range(0, sorted.size()).filter(i -> i % parts == part - 1).mapToObj(sorted::get).toList();
     }
 
     private Stream<String> entries(String file) throws IOException {

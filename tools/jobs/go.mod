@@ -1,0 +1,3 @@
+module github.com/kaas-rs/kaas/tools/jobs
+
+go 1.27.0
