@@ -2,7 +2,6 @@ package config
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 )
@@ -11,29 +10,19 @@ import (
 // They also stored any number for log.local.retention.*. Such a setting is inert: it has no effect,
 // but it is described, so that tools can delete it.
 
-// mayBeInert reports whether a dynamic value of the key is accepted although it cannot apply. That
-// excludes the keys whose valid dynamic values take effect.
-func (v Values) mayBeInert(name, text string) bool {
-	key, _ := find(name)
-	unused := isTieringKey(name) && !v.Set(keyRemoteURL)
-	if isNewer(name) {
-		return unused || !key.Served || !key.Dynamic || name == keyCordoned
-	}
-	if !unused || !key.Dynamic {
+// mayBeInert reports whether a dynamic value of the key is accepted although it cannot apply, as by
+// Kafka 3.7, which does not know the key. That excludes the keys whose valid dynamic values take effect.
+func mayBeInert(name string) bool {
+	if !isNewer(name) {
 		return false
 	}
-	key.Check = nil // earlier releases checked only the type
-	_, err := key.Parse(text)
-	return err == nil
+	key, _ := find(name)
+	return !key.Served || !key.Dynamic || name == keyCordoned
 }
 
 // storedUnchecked reports whether earlier releases stored values of the key that are invalid today.
 func storedUnchecked(name string) bool {
 	return hasKey(consumerKeys, name) || hasKey(remoteKeys, name) || isNewer(name) && name != keyMaxDecompressed
-}
-
-func isTieringKey(name string) bool {
-	return strings.HasPrefix(name, "remote.") || strings.HasPrefix(name, "log.local.")
 }
 
 // inertNames lists the stored settings that earlier releases accepted and that are not parsed.

@@ -51,7 +51,7 @@ func TestOnlyTheCurrentFormatLevelIsAccepted(t *testing.T) {
 	}
 }
 
-func TestRemoteStoreMakesItsKeysStrict(t *testing.T) {
+func TestInvalidTieringValuesAreRefusedWithAndWithoutAStore(t *testing.T) {
 	store := []string{"--data-dir", "/data", "--remote-storage", "file:///cold"}
 	tiered := load(t, store, nil, "").Values
 	for _, key := range servedNumbers(t, "remote.", "log.local.") {
@@ -61,12 +61,9 @@ func TestRemoteStoreMakesItsKeysStrict(t *testing.T) {
 		if _, _, err := tiered.CheckChange(key.Name, outOfRange, true); err == nil {
 			t.Errorf("changing %s succeeds", key.Name)
 		}
-		if _, _, err := (config.Values{}).CheckChange(key.Name, outOfRange, true); (err == nil) != key.Dynamic {
-			t.Errorf("changing %s without a remote store: %v", key.Name, err)
+		if _, _, err := (config.Values{}).CheckChange(key.Name, outOfRange, true); err == nil {
+			t.Errorf("changing %s without a remote store succeeds", key.Name)
 		}
-	}
-	if _, _, err := (config.Values{}).CheckChange("log.local.retention.ms", "soon", true); err == nil {
-		t.Error("a value that every release refused is accepted")
 	}
 }
 

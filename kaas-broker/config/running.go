@@ -85,7 +85,7 @@ const startAdvice = "; set them where the broker is started, and restart it"
 // they change.
 func (v Values) CheckChange(name, text string, oneBroker bool) (kept string, keep bool, err error) {
 	value, err := parseChange(name, text, oneBroker)
-	if err != nil && v.mayBeInert(name, text) {
+	if err != nil && mayBeInert(name) {
 		return "", true, nil
 	}
 	if err != nil {
