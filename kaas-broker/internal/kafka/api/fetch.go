@@ -31,7 +31,7 @@ package api
 // Deviations:
 //   - A partition that has reached partition_max_bytes ends the wait, even below min_bytes (Kafka
 //     waits).
-//   - Damage is answered after damageBackoff, within max_wait_ms (Kafka: at once). It lasts until a
+//   - Damage is answered after 250 ms, within max_wait_ms (Kafka: at once). It lasts until a
 //     repair, and a client that retries would do so in a tight loop.
 //   - From v13, a deleted topic gets UNKNOWN_TOPIC_ID also in a session (Kafka:
 //     UNKNOWN_TOPIC_OR_PARTITION), because a session keeps only its ID. Both make a client refresh

@@ -18,7 +18,7 @@ package api
 // UNKNOWN_TOPIC_ID.
 //
 // Deviations:
-//   - A request waits up to maxHold for a partition that this broker is taking over.
+//   - A request waits up to 3 s for a partition that this broker is taking over.
 //   - A mirror topic gets POLICY_VIOLATION, and NOT_ENOUGH_REPLICAS during its promotion.
 //   - The topics of a team that has reached its byte limit get KAFKA_STORAGE_ERROR.
 //   - A batch with the sequence numbers of other records, or of an ended transaction, gets
