@@ -85,8 +85,20 @@ func TestManySeriesArriveInBatches(t *testing.T) {
 				t.Fatal(err)
 			}
 			topic := attribute.String("topic", strings.Repeat("t", 249))
-			for i := range series {
-				offsets.Record(t.Context(), 1, metric.WithAttributes(topic, attribute.String("group", fmt.Sprint("group-", i))))
+			of := func(i int) metric.MeasurementOption {
+				return metric.WithAttributes(topic, attribute.String("group", fmt.Sprint("group-", i)))
+			}
+			for i := range series / 2 {
+				offsets.Record(t.Context(), 1, of(i))
+			}
+			observe := metric.WithInt64Callback(func(_ context.Context, o metric.Int64Observer) error {
+				for i := range series / 2 {
+					o.Observe(1, of(i))
+				}
+				return nil
+			})
+			if _, err := made.MeterProvider().Meter("test").Int64ObservableGauge("test.observed", observe); err != nil {
+				t.Fatal(err)
 			}
 			if err := made.MeterProvider().(interface {
 				ForceFlush(ctx context.Context) error

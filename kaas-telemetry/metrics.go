@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"slices"
 	"strconv"
 	"time"
 
@@ -40,7 +41,7 @@ const (
 // answers Prometheus.
 func newMeterProvider(
 	ctx context.Context, of *resource.Resource, o Options, push, traced bool, failures *complaints,
-) (*metric.MeterProvider, http.Handler, error) {
+) (*meterProvider, http.Handler, error) {
 	interval, err := exportInterval(failures.log)
 	if err != nil {
 		return nil, nil, err
@@ -53,7 +54,7 @@ func newMeterProvider(
 	}
 	// A broker may have more partitions than the 2000 series of a metric that are allowed
 	// otherwise.
-	options := []metric.Option{metric.WithResource(of), metric.WithReader(scraped), metric.WithCardinalityLimit(0)}
+	options := []metric.Option{metric.WithResource(of), metric.WithCardinalityLimit(0)}
 	if !traced { // an exemplar is the trace of a value
 		options = append(options, metric.WithExemplarFilter(exemplar.AlwaysOffFilter))
 	}
@@ -78,11 +79,17 @@ func newMeterProvider(
 		served = prometheus.Gatherers{registry, more}
 		pushing = append(pushing, metric.WithProducer(bridge.NewMetricProducer(bridge.WithGatherer(more))))
 	}
+	observedOptions := slices.Clone(options)
+	options = append(options, metric.WithReader(scraped))
 	if exporter != nil {
+		forPush := metric.NewManualReader(metric.WithTemporalitySelector(exporter.Temporality))
+		observedOptions = append(observedOptions, metric.WithReader(forPush))
+		pushing = append(pushing, metric.WithProducer(readerProducer{forPush}))
 		options = append(options, metric.WithReader(metric.NewPeriodicReader(metricExporter{exporter, failures}, pushing...)))
 	}
-	handler := promhttp.HandlerFor(served, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes, EnableOpenMetrics: traced})
-	return metric.NewMeterProvider(options...), handler, nil
+	observed := newObservables(served)
+	handler := promhttp.HandlerFor(observed, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes, EnableOpenMetrics: traced})
+	return &meterProvider{metric.NewMeterProvider(options...), metric.NewMeterProvider(observedOptions...), observed}, handler, nil
 }
 
 // newMetricExporter returns nil when there is no endpoint. It tries once: the next push has newer

@@ -11,7 +11,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
 	"go.opentelemetry.io/otel/metric"
-	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/trace"
 )
@@ -34,7 +33,7 @@ type Options struct {
 
 // Telemetry is the way of metrics and traces out of the process.
 type Telemetry struct {
-	metrics *sdkmetric.MeterProvider
+	metrics *meterProvider
 	handler http.Handler
 	traces  *sdktrace.TracerProvider // nil without an endpoint
 	other   *complaints
