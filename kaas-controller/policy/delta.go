@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
+	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -52,19 +53,26 @@ func (p *Policy) ApplyDelta(data []byte) (*Policy, error) {
 func diff(base, next *Policy) delta {
 	sameRule := func(a, b *auth.Rule) bool { return *a == *b }
 	sameEntity := func(a, b *auth.Quota) bool { return a.Entity == b.Entity }
+	sameLimits := func(a, b *auth.Quota) bool { return sameMap(a.Limits, b.Limits) || maps.Equal(a.Limits, b.Limits) }
 	return delta{
 		Base: base.Version, Rest: restOf(next),
 		Users:    diffMaps(base.Users, next.Users, sameVerifiers),
 		Groups:   diffMaps(base.Groups, next.Groups, maps.Equal),
 		Declared: diffMaps(base.Declared, next.Declared, func(a, b Declaration) bool { return reflect.DeepEqual(a, b) }),
-		Rules:    diffLists(base.Rules, next.Rules, sameRule, sameRule),
-		Quotas:   diffLists(base.Quotas, next.Quotas, sameEntity, func(a, b *auth.Quota) bool { return maps.Equal(a.Limits, b.Limits) }),
+		Rules:    diffLists(base.Rules, next.Rules, sameRule, func(_, _ *auth.Rule) bool { return true }),
+		Quotas:   diffLists(base.Quotas, next.Quotas, sameEntity, sameLimits),
 	}
 }
 
-// sameVerifiers avoids reflection, which allocates for each user.
+// sameMap reports whether both are one map. Policies share what has not changed, so this saves most
+// comparisons.
+func sameMap[V any](a, b map[string]V) bool {
+	return reflect.ValueOf(a).UnsafePointer() == reflect.ValueOf(b).UnsafePointer()
+}
+
+// sameVerifiers avoids reflect.DeepEqual, which allocates for each user.
 func sameVerifiers(a, b map[string]auth.Verifier) bool {
-	return maps.EqualFunc(a, b, func(a, b auth.Verifier) bool {
+	return sameMap(a, b) || maps.EqualFunc(a, b, func(a, b auth.Verifier) bool {
 		return a.Iterations == b.Iterations && bytes.Equal(a.Salt, b.Salt) &&
 			bytes.Equal(a.StoredKey, b.StoredKey) && bytes.Equal(a.ServerKey, b.ServerKey) &&
 			bytes.Equal(a.Previous.StoredKey, b.Previous.StoredKey) && bytes.Equal(a.Previous.ServerKey, b.Previous.ServerKey)
@@ -99,14 +107,25 @@ type mapDelta[V any] struct {
 }
 
 func diffMaps[V any](base, next map[string]V, equal func(a, b V) bool) (d mapDelta[V]) {
+	if sameMap(base, next) {
+		return d
+	}
+	remaining := 0
 	for key, value := range next {
-		if before, found := base[key]; found && equal(before, value) {
+		before, found := base[key]
+		if found {
+			remaining++
+		}
+		if found && equal(before, value) {
 			continue
 		}
 		if d.Set == nil {
 			d.Set = map[string]V{}
 		}
 		d.Set[key] = value
+	}
+	if remaining == len(base) {
+		return d
 	}
 	for key := range base {
 		if _, found := next[key]; !found {
@@ -123,8 +142,10 @@ func (d mapDelta[V]) apply(base map[string]V) map[string]V {
 	case len(base) == len(d.Removed):
 		return d.Set
 	}
-	next := make(map[string]V, len(base)+len(d.Set))
-	maps.Copy(next, base)
+	next := maps.Clone(base)
+	if next == nil {
+		next = map[string]V{}
+	}
 	for _, key := range d.Removed {
 		delete(next, key)
 	}
@@ -140,6 +161,9 @@ type listDelta[V any] struct {
 }
 
 func diffLists[V any](base, next []V, sameKey, equal func(a, b *V) bool) (d listDelta[V]) {
+	if len(base) > 0 && len(base) == len(next) && &base[0] == &next[0] {
+		return d
+	}
 	replaced := map[int]*V{}
 	for i := range base {
 		if len(next) == 0 || !sameKey(&base[i], &next[0]) {
@@ -162,13 +186,18 @@ func (d listDelta[V]) apply(base []V) []V {
 		return base
 	}
 	next := make([]V, 0, len(base)+len(d.Appended))
-	for i := range base {
-		if value, replaced := d.Replaced[i]; !replaced {
-			next = append(next, base[i])
-		} else if value != nil {
+	from := 0
+	for _, i := range slices.Sorted(maps.Keys(d.Replaced)) {
+		if i < 0 || i >= len(base) { // the difference comes from the network
+			continue
+		}
+		next = append(next, base[from:i]...)
+		from = i + 1
+		if value := d.Replaced[i]; value != nil {
 			next = append(next, *value)
 		}
 	}
+	next = append(next, base[from:]...)
 	if len(next) == 0 {
 		return d.Appended // nil if it is empty, as after Decode
 	}

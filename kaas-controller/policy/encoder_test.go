@@ -1,6 +1,8 @@
 package policy_test
 
 import (
+	"encoding/json"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -44,4 +46,78 @@ func TestFileHasTheACLsAfterEachKindOfChange(t *testing.T) {
 			t.Fatalf("a later change has modified the ACLs of change %d", i)
 		}
 	}
+}
+
+// changeEntry sets, replaces or removes one of twenty entries in one of the collections besides the ACLs.
+func changeEntry(random *rand.Rand, p *policy.Policy) {
+	name, number := fmt.Sprintf(`"%d" <é>`, random.IntN(20)), 1+random.IntN(3)
+	switch random.IntN(9) {
+	case 0:
+		p.Users[name] = map[string]auth.Verifier{auth.ScramSHA256: {Iterations: number}}
+	case 1:
+		delete(p.Users, name)
+	case 2:
+		p.Groups[name] = map[string]string{"key": fmt.Sprint(number)}
+	case 3:
+		delete(p.Groups, name)
+	case 4:
+		p.Declared[name] = policy.Declaration{Principal: fmt.Sprint("User:", number)}
+	case 5:
+		delete(p.Declared, name)
+	case 6:
+		quota := auth.Quota{Entity: auth.Entity{User: name}, Limits: map[string]float64{auth.FetchByteRate: float64(number)}}
+		if i := slices.IndexFunc(p.Quotas, func(q auth.Quota) bool { return q.Entity == quota.Entity }); i >= 0 {
+			p.Quotas[i] = quota
+		} else {
+			p.Quotas = append(p.Quotas, quota)
+		}
+	case 7:
+		p.Quotas = slices.DeleteFunc(p.Quotas, func(q auth.Quota) bool { return q.Entity.User == name })
+	case 8:
+		if verifiers := p.Users[name]; verifiers != nil {
+			verifiers[auth.ScramSHA512] = auth.Verifier{Iterations: number}
+		}
+	}
+}
+
+func TestFileHasEveryCollectionAfterEachChange(t *testing.T) {
+	random := rand.New(rand.NewPCG(3, 4))
+	files := vfs.NewMem(1 << 20)
+	store := open(t, files, policy.Options{})
+	want := store.Current().Clone()
+	for i := range 400 {
+		seed, refused := random.Uint64(), i%7 == 0
+		edit := func(p *policy.Policy) {
+			random := rand.New(rand.NewPCG(seed, 0))
+			for range 4 {
+				changeEntry(random, p)
+			}
+		}
+		_, err := store.Change(t.Context(), func(next *policy.Policy) error {
+			edit(next)
+			if refused {
+				return errors.ErrUnsupported
+			}
+			return nil
+		})
+		if !refused {
+			must.Succeed(t, err)
+			edit(want)
+		}
+		stored, err := policy.Read(root(t, files))
+		must.Succeed(t, err)
+		want.Version = stored.Version
+		for _, got := range []*policy.Policy{stored, store.Current()} {
+			if got, want := plainJSON(t, got), plainJSON(t, want); got != want {
+				t.Fatalf("change %d: got\n%s\nwant\n%s", i, got, want)
+			}
+		}
+	}
+}
+
+func plainJSON(t *testing.T, p *policy.Policy) string {
+	t.Helper()
+	data, err := json.Marshal(p)
+	must.Succeed(t, err)
+	return string(data)
 }

@@ -67,6 +67,7 @@ type Store struct {
 	// Only the holder of the turn uses these.
 	encoder    encoder
 	draftRules []auth.Rule
+	spareUsers sync.Pool // see draftUsers
 
 	mu    sync.Mutex
 	ended error
