@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -39,6 +40,7 @@ type fleet struct {
 	applied *assignment.Assignment
 	waiting []active.Key // assigned, and not taken over yet
 	moves   int          // from one broker to another
+	copied  uint64       // bytes that the reports' lists of partitions have taken
 }
 
 type leadership struct{ node, epoch int32 }
@@ -192,6 +194,7 @@ func (f *fleet) report(id int32, n *node) {
 	}
 	r := n.Report
 	r.Applied, r.Led, r.Load = f.applied.Version, slices.Clone(n.Led), f.load(id)
+	f.copied += uint64(cap(r.Led)) * uint64(reflect.TypeFor[active.Led]().Size())
 	if n.mute {
 		r.Probes, r.Load = nil, nil
 	}

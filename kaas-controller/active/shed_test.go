@@ -141,11 +141,11 @@ func TestWorkForAJoiningBrokerIsLinear(t *testing.T) {
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
 			first := f.assignments.Current().Generation
-			f.step, f.takeovers = 2*time.Millisecond, 1
+			f.step, f.takeovers, f.copied = 2*time.Millisecond, 1, 0
 			moves := f.run(8 * time.Second)
 			runtime.ReadMemStats(&after)
-			generations, allocated = f.assignments.Current().Generation-first, after.TotalAlloc-before.TotalAlloc
-			t.Logf("%d partitions: %d moves, %d generations, %d MiB allocated", partitions, moves, generations, allocated/mib)
+			generations, allocated = f.assignments.Current().Generation-first, after.TotalAlloc-before.TotalAlloc-f.copied
+			t.Logf("%d partitions: %d moves, %d generations, %d KiB allocated", partitions, moves, generations, allocated>>10)
 			if counts := f.counts(); slices.Max(counts)-slices.Min(counts) > 1 {
 				t.Errorf("the brokers lead %v partitions", counts)
 			}
@@ -156,7 +156,8 @@ func TestWorkForAJoiningBrokerIsLinear(t *testing.T) {
 	}
 	fewGenerations, fewBytes := join(small)
 	generations, bytes := join(large)
-	// The bytes include the test's own copies of the reports. Quadratic work would need a factor of 4.
+	// The test's own copies of the reports are left out, because both their number and their size grow
+	// with the partitions. Quadratic work would exceed the limit by a factor of more than 2.
 	if generations > fewGenerations*3/2 || bytes > fewBytes*(large/small)*3/2 {
 		t.Error("the work grows faster than the partitions")
 	}
