@@ -40,12 +40,25 @@ type Listed struct {
 // that are lost meanwhile or still load are left out: tools ask every broker and fail as a whole
 // when one does. The error is ctx's.
 func (c *Coordinator) List(ctx context.Context) ([]Listed, error) {
+	return c.listWhere(ctx, func(*entry) bool { return true })
+}
+
+// ListPossibleReaders is List without the groups that have neither a member nor a committed offset in
+// one of the topics. It lists all share groups.
+func (c *Coordinator) ListPossibleReaders(ctx context.Context, topics map[string]bool) ([]Listed, error) {
+	selected := func(topic string) bool { return topics[topic] }
+	return c.listWhere(ctx, func(e *entry) bool {
+		return e.state() != group.Empty || e.groupType() == group.Share || e.offsets.Count(selected) > 0
+	})
+}
+
+func (c *Coordinator) listWhere(ctx context.Context, wanted func(*entry) bool) ([]Listed, error) {
 	arrived := time.Now()
 	served := c.all()
 	lists := make([][]Listed, len(served))
 	var work sync.WaitGroup
 	for i, led := range served {
-		work.Go(func() { lists[i] = led.list(ctx, arrived) })
+		work.Go(func() { lists[i] = led.list(ctx, arrived, wanted) })
 	}
 	work.Wait()
 	if err := context.Cause(ctx); err != nil {
@@ -57,11 +70,13 @@ func (c *Coordinator) List(ctx context.Context) ([]Listed, error) {
 }
 
 // list is empty for a slot that is lost meanwhile.
-func (l *leadership) list(ctx context.Context, arrived time.Time) []Listed {
+func (l *leadership) list(ctx context.Context, arrived time.Time, wanted func(*entry) bool) []Listed {
 	var list []Listed
 	err := l.runAndAwaitCertain(ctx, arrived, func() {
 		for id, e := range l.groups {
-			list = append(list, Listed{ID: id, ProtocolType: e.protocolType(), State: e.state(), Type: e.groupType()})
+			if wanted(e) {
+				list = append(list, Listed{ID: id, ProtocolType: e.protocolType(), State: e.state(), Type: e.groupType()})
+			}
 		}
 	})
 	if err != nil {

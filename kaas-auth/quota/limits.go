@@ -2,6 +2,7 @@ package quota
 
 import (
 	"net/netip"
+	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 )
@@ -66,33 +67,29 @@ type limits struct {
 // mostRate is larger than any rate that could be reached, and small enough to calculate with.
 const mostRate = 1e18
 
+// clientKeys are the keys of the quotas for users and client ids, by Kind.
+var clientKeys = [...]string{
+	Produce: auth.ProduceByteRate, Fetch: auth.FetchByteRate, Work: auth.RequestPercentage, Mutations: auth.ControllerMutationRate,
+}
+
 // newLimits returns nil when nothing is limited. Limits that are not above zero, and entities that
 // are none, are left out.
 func newLimits(quotas []auth.Quota) *limits {
-	l, limited := &limits{addresses: make(map[netip.Addr]float64)}, false
-	for kind, key := range [...]string{
-		Produce: auth.ProduceByteRate, Fetch: auth.FetchByteRate, Work: auth.RequestPercentage, Mutations: auth.ControllerMutationRate,
-	} {
-		unit := 1.0
-		if Kind(kind) == Work {
-			unit = 0.01 // of a second, each second
-		}
-		for _, shape := range precedence {
-			if shape.rates = shape.collect(quotas, key, unit); len(shape.rates) > 0 {
-				l.tiers[kind], limited = append(l.tiers[kind], shape), true
-			}
+	l := &limits{addresses: make(map[netip.Addr]float64)}
+	for kind := range clientKeys {
+		l.tiers[kind] = slices.Clone(precedence[:])
+	}
+	for i := range quotas {
+		if quotas[i].Entity.IP == "" {
+			l.addClient(&quotas[i])
+		} else {
+			l.addAddress(&quotas[i])
 		}
 	}
-	for _, q := range quotas {
-		rate := q.Limits[auth.ConnectionCreationRate]
-		if !(rate > 0) { // what is not a number is not above zero either
-			continue
-		}
-		if address, err := netip.ParseAddr(q.Entity.IP); err == nil {
-			l.addresses[address.Unmap()], limited = min(rate, mostRate), true
-		} else if q.Entity.IP == auth.Default {
-			l.address, limited = min(rate, mostRate), true
-		}
+	limited := len(l.addresses) > 0 || l.address > 0
+	for kind := range clientKeys {
+		l.tiers[kind] = slices.DeleteFunc(l.tiers[kind], func(t tier) bool { return t.rates == nil })
+		limited = limited || len(l.tiers[kind]) > 0
 	}
 	if !limited {
 		return nil
@@ -100,16 +97,39 @@ func newLimits(quotas []auth.Quota) *limits {
 	return l
 }
 
-// collect finds the limits of the tier's shape.
-func (t *tier) collect(quotas []auth.Quota, key string, unit float64) map[Client]float64 {
-	rates := make(map[Client]float64)
-	for _, q := range quotas {
-		rate := q.Limits[key] * unit
-		if rate > 0 && q.Entity.IP == "" && partOf(q.Entity.User) == t.user && partOf(q.Entity.ClientID) == t.id {
-			rates[Client{q.Entity.User, q.Entity.ClientID}] = min(rate, mostRate)
-		}
+// addClient needs all tiers, also the empty ones.
+func (l *limits) addClient(q *auth.Quota) {
+	user, id := partOf(q.Entity.User), partOf(q.Entity.ClientID)
+	shape := slices.IndexFunc(precedence[:], func(t tier) bool { return t.user == user && t.id == id })
+	if shape < 0 {
+		return
 	}
-	return rates
+	for kind, key := range clientKeys {
+		rate := q.Limits[key]
+		if Kind(kind) == Work {
+			rate *= 0.01 // of a second, each second
+		}
+		if !(rate > 0) { // what is not a number is not above zero either
+			continue
+		}
+		t := &l.tiers[kind][shape]
+		if t.rates == nil {
+			t.rates = make(map[Client]float64)
+		}
+		t.rates[Client{q.Entity.User, q.Entity.ClientID}] = min(rate, mostRate)
+	}
+}
+
+func (l *limits) addAddress(q *auth.Quota) {
+	rate := q.Limits[auth.ConnectionCreationRate]
+	if !(rate > 0) {
+		return
+	}
+	if address, err := netip.ParseAddr(q.Entity.IP); err == nil {
+		l.addresses[address.Unmap()] = min(rate, mostRate)
+	} else if q.Entity.IP == auth.Default {
+		l.address = min(rate, mostRate)
+	}
 }
 
 func partOf(name string) part {

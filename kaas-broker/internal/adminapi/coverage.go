@@ -15,6 +15,9 @@ import (
 type Coverage struct {
 	Served []int `json:"served"`
 	Total  int   `json:"total"`
+	// Topics, in a ListGroups request, allow the broker to leave out the groups without a member and
+	// without an offset in them. A command about one topic then need not read all groups.
+	Topics []string `json:"topics,omitempty"`
 }
 
 // IncompleteError names the coordinator partitions that no broker's list includes.

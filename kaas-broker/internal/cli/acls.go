@@ -60,10 +60,8 @@ func listACLs(c *connection) *cobra.Command {
 				warnOfPrincipal(cmd, c, principal)
 			}
 			return run(cmd, c, "acls", writeACLs, func(ctx context.Context, client *admin.Client) ([]auth.Rule, error) {
-				rules, err := client.ListACLs(ctx, principal)
-				return slices.DeleteFunc(rules, func(r auth.Rule) bool {
-					return topic+group != "" && !applies(r, auth.Topic, topic) && !applies(r, auth.Group, group)
-				}), err
+				resources := []auth.Resource{{Type: auth.Topic, Name: topic}, {Type: auth.Group, Name: group}}
+				return client.ListACLs(ctx, principal, slices.DeleteFunc(resources, func(r auth.Resource) bool { return r.Name == "" })...)
 			})
 		},
 	}
@@ -72,12 +70,6 @@ func listACLs(c *connection) *cobra.Command {
 	completeFlag(cmd, "topic", c.complete((*admin.Client).TopicNames))
 	completeFlag(cmd, "group", c.complete((*admin.Client).GroupNames))
 	return cmd
-}
-
-func applies(rule auth.Rule, kind auth.ResourceType, name string) bool {
-	filter := auth.AnyRule()
-	filter.Resource, filter.Name, filter.Pattern = kind, &name, auth.Match
-	return name != "" && filter.Matches(rule)
 }
 
 func writeACLs(p *page, rules []auth.Rule) {

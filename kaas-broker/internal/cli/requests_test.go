@@ -140,8 +140,8 @@ func populate(s *clustertest.Site, count int) {
 // maxMetadataRequests is a bound, because most of them are probes, which race with a command's end.
 const maxMetadataRequests = 20
 
-// countedCommand has a text in braces for each item. Its requests are those besides Metadata. One with
-// a failure must print that.
+// countedCommand has a text in braces for each item, and + for a space in an argument. Its requests
+// are those besides Metadata. One with a failure must print that.
 type countedCommand struct {
 	line     string
 	requests int
@@ -170,10 +170,21 @@ var countedCommands = []countedCommand{
 	{line: "transactions list", requests: 1},
 	{line: "transactions describe {x%d}", requests: 2},
 	{line: "transactions abort {x%d}", requests: 2},
+	{line: "users add ada {--allow read+topic+t%d}", requests: 4},
+	{line: "users password ada", requests: 7},
+	{line: "acls create ada {--allow write+topic+t%d}", requests: 2},
+	{line: "acls list", requests: 1},
+	{line: "acls list -t t0", requests: 1},
+	{line: "users list", requests: 2},
+	{line: "quotas set --user ada producer_byte_rate=1MiB consumer_byte_rate=1MiB", requests: 2},
+	{line: "quotas list", requests: 1},
 	{line: "export", requests: 7},
+	{line: "quotas delete --user ada", requests: 2},
+	{line: "acls delete ada {--allow write+topic+t%d}", requests: 2},
+	{line: "users remove ada", requests: 9},
 	{line: "topics delete {t%d} --dry-run", requests: 8},
 	{line: "groups delete {g%d} {s%d}", requests: 7},
-	{line: "topics delete {t%d}", requests: 6},
+	{line: "topics delete {t%d}", requests: 4},
 }
 
 func (c countedCommand) run(s *clustertest.Site, count int) {
@@ -184,16 +195,21 @@ func (c countedCommand) run(s *clustertest.Site, count int) {
 		}
 		line.WriteString(part)
 	}
-	if output, succeeded := s.Try(line.String()); succeeded != (c.failure == "") || !strings.Contains(output, c.failure) {
+	arguments := strings.Fields(line.String())
+	for i := range arguments {
+		arguments[i] = strings.ReplaceAll(arguments[i], "+", " ")
+	}
+	if output, succeeded := s.TryArguments(arguments); succeeded != (c.failure == "") || !strings.Contains(output, c.failure) {
 		s.T.Errorf("kaas %s:\n%s", c.line, output)
 	}
 }
 
 func TestCommandsSendEachKindOfRequestOnceForAllItems(t *testing.T) {
+	settings := []string{"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS"}
 	var small []map[string]int
 	for _, count := range []int{3, 30} {
 		var counter requestCounter
-		clustertest.Play(t, testcluster.Options{Brokers: 1, Adjust: counter.adjust}, func(s *clustertest.Site) {
+		clustertest.Play(t, testcluster.Options{Brokers: 1, Settings: settings, Adjust: counter.adjust}, func(s *clustertest.Site) {
 			for i, c := range countedCommands {
 				counter.take()
 				c.run(s, count)

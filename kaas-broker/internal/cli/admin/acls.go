@@ -12,11 +12,22 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/users"
 )
 
-// ListACLs lists the ACLs of a principal, or all if it is empty, in order.
-func (c *Client) ListACLs(ctx context.Context, principal string) ([]auth.Rule, error) {
-	rules, err := users.Rules(ctx, c.raw, principal)
-	slices.SortFunc(rules, compareRules)
-	return append([]auth.Rule{}, rules...), err
+// ListACLs lists the ACLs of a principal, or all if it is empty, in order. With resources, which must
+// be of different types, it lists only the ACLs that apply to one of them.
+func (c *Client) ListACLs(ctx context.Context, principal string, resources ...auth.Resource) ([]auth.Rule, error) {
+	if len(resources) == 0 {
+		resources = []auth.Resource{{Type: auth.AnyResource}}
+	}
+	all := []auth.Rule{}
+	for _, resource := range resources {
+		rules, err := users.RulesOn(ctx, c.raw, principal, resource)
+		if err != nil {
+			return []auth.Rule{}, err
+		}
+		all = append(all, rules...)
+	}
+	slices.SortFunc(all, compareRules)
+	return all, nil
 }
 
 func compareRules(a, b auth.Rule) int {
@@ -26,6 +37,12 @@ func compareRules(a, b auth.Rule) int {
 	)
 }
 
+// isListed searches a result of ListACLs.
+func isListed(list []auth.Rule, rule auth.Rule) bool {
+	_, found := slices.BinarySearchFunc(list, rule, compareRules)
+	return found
+}
+
 // CreateACLs creates ACLs of one principal. One that exists is unchanged.
 func (c *Client) CreateACLs(ctx context.Context, principal string, rules []auth.Rule, dryRun bool) ([]Outcome, error) {
 	existing, err := c.ListACLs(ctx, principal)
@@ -33,7 +50,7 @@ func (c *Client) CreateACLs(ctx context.Context, principal string, rules []auth.
 		return nil, err
 	}
 	return c.changeACLs(ctx, users.AddRules, rules, dryRun, func(rule auth.Rule) Action {
-		if slices.Contains(existing, rule) {
+		if isListed(existing, rule) {
 			return Unchanged
 		}
 		return Created
@@ -53,7 +70,7 @@ func (c *Client) DeleteACLs(ctx context.Context, principal string, rules []auth.
 		}
 	}
 	for _, rule := range rules {
-		if !slices.Contains(existing, rule) {
+		if !isListed(existing, rule) {
 			return nil, fmt.Errorf("%s has no ACL %q, and nothing was deleted; kaas acls list shows all", principal, users.Text(rule))
 		}
 	}

@@ -97,11 +97,9 @@ const (
 )
 
 // ListGroups lists the groups that the client may describe, in order. Beside an error, the list
-// is incomplete.
-func (c *Client) ListGroups(ctx context.Context) ([]GroupSummary, error) {
-	request := kmsg.NewPtrListGroupsRequest()
-	adminapi.Put(&request.UnknownTags, adminapi.Coverage{})
-	responses, err := askCoordinators(ctx, c, request, func(r *kmsg.ListGroupsResponse) (int16, *kmsg.Tags) { return r.ErrorCode, &r.UnknownTags })
+// is incomplete. With topics, the list may lack the groups that have no member and no offset in them.
+func (c *Client) ListGroups(ctx context.Context, topics ...string) ([]GroupSummary, error) {
+	responses, err := askCoordinators(ctx, c, listGroupsRequest(topics), func(r *kmsg.ListGroupsResponse) (int16, *kmsg.Tags) { return r.ErrorCode, &r.UnknownTags })
 	if err != nil {
 		err = fmt.Errorf("list groups: %w", err)
 	}
@@ -113,6 +111,18 @@ func (c *Client) ListGroups(ctx context.Context) ([]GroupSummary, error) {
 	}
 	slices.SortFunc(list, func(a, b GroupSummary) int { return cmp.Compare(a.Name, b.Name) })
 	return slices.CompactFunc(list, func(a, b GroupSummary) bool { return a.Name == b.Name }), err
+}
+
+// maxFilterTopics keeps the tagged field far below the size that a broker accepts.
+const maxFilterTopics = 1000
+
+func listGroupsRequest(topics []string) *kmsg.ListGroupsRequest {
+	if len(topics) > maxFilterTopics {
+		topics = nil
+	}
+	request := kmsg.NewPtrListGroupsRequest()
+	adminapi.Put(&request.UnknownTags, adminapi.Coverage{Topics: topics})
+	return request
 }
 
 // GroupNames lists the groups of the brokers that answer, in order.
@@ -131,10 +141,8 @@ func namesOfGroups(groups []kmsg.ListGroupsResponseGroup) []string {
 
 // servedGroups lists the groups that are served now. It asks for the coverage, because franz-go
 // would retry the error of an incomplete list until the timeout.
-func (c *Client) servedGroups(ctx context.Context) ([]kmsg.ListGroupsResponseGroup, error) {
-	request := kmsg.NewPtrListGroupsRequest()
-	adminapi.Put(&request.UnknownTags, adminapi.Coverage{})
-	response, err := request.RequestWith(ctx, c.raw)
+func (c *Client) servedGroups(ctx context.Context, topics ...string) ([]kmsg.ListGroupsResponseGroup, error) {
+	response, err := listGroupsRequest(topics).RequestWith(ctx, c.raw)
 	if response == nil {
 		return nil, err
 	}

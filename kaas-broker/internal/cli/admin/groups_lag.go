@@ -27,7 +27,11 @@ func (c *Client) ListGroupsWithLag(ctx context.Context, topic string) ([]ListedG
 	if err := c.checkTopic(ctx, topic); err != nil {
 		return nil, err
 	}
-	groups, err := c.ListGroups(ctx)
+	var topics []string
+	if topic != "" {
+		topics = []string{topic}
+	}
+	groups, err := c.ListGroups(ctx, topics...)
 	ctx, cancel := context.WithTimeout(ctx, min(c.sideTimeout(), leaderTimeout))
 	defer cancel()
 	positions := c.positions(ctx, groups)

@@ -33,7 +33,7 @@ func (c *Client) NamesakeWarnings(ctx context.Context, name string) (warnings []
 
 // groupsAssigned omits the groups that cannot be described.
 func (c *Client) groupsAssigned(ctx context.Context, topic string) (groups []string) {
-	listed, _ := c.servedGroups(ctx)
+	listed, _ := c.servedGroups(ctx, topic)
 	byType := map[string][]string{}
 	for _, g := range listed {
 		if kind := strings.ToLower(g.GroupType); g.GroupState != stateEmpty {

@@ -53,11 +53,12 @@ func (c *Client) planDeletions(ctx context.Context, topics []lookedUp, dryRun bo
 		ctx, cancel = withPartOf(ctx, countTimeout)
 		defer cancel()
 	}
-	readers := sync.OnceValues(func() (map[string]groupOffsets, error) { return c.groupsByTopic(ctx) })
-	stocks := c.takeStocks(ctx, namesOfTopics(foundTopics(topics)))
+	found := namesOfTopics(foundTopics(topics))
+	readers := sync.OnceValues(func() (map[string]groupOffsets, error) { return c.groupsByTopic(ctx, found...) })
+	stocks := c.takeStocks(ctx, found)
 	var refusals map[string]error
 	if dryRun {
-		refusals = c.mayDeleteTopics(ctx, namesOfTopics(foundTopics(topics)))
+		refusals = c.mayDeleteTopics(ctx, found)
 	}
 	outcomes := make([]Outcome, len(topics))
 	for i := range topics {
@@ -116,11 +117,11 @@ func (c *Client) deleteTopics(ctx context.Context, topics []lookedUp) error {
 type groupOffsets map[string]map[int32]int64
 
 // groupsByTopic returns the offsets of the groups that the client may describe. After an error some
-// are missing.
-func (c *Client) groupsByTopic(ctx context.Context) (map[string]groupOffsets, error) {
+// are missing. With topics, those of other topics may be missing too.
+func (c *Client) groupsByTopic(ctx context.Context, topics ...string) (map[string]groupOffsets, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.sideTimeout())
 	defer cancel()
-	groups, failure := c.ListGroups(ctx)
+	groups, failure := c.ListGroups(ctx, topics...)
 	names := make([]groupoffsets.Group, len(groups))
 	for i, g := range groups {
 		names[i] = groupoffsets.Group{Name: g.Name, Share: g.IsShare()}

@@ -114,7 +114,7 @@ func (c *Client) readersOf(ctx context.Context, topic string, dryRun bool) (grou
 	}
 	ctx, cancel := withPartOf(ctx, limit)
 	defer cancel()
-	byTopic, err := c.groupsByTopic(ctx)
+	byTopic, err := c.groupsByTopic(ctx, topic)
 	readers := groupOffsets{}
 	for _, group := range c.groupsAssigned(ctx, topic) {
 		readers[group] = nil

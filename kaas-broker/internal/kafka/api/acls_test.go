@@ -144,6 +144,32 @@ func TestDescribeACLsFilters(t *testing.T) {
 	}
 }
 
+func TestManyFiltersDeleteTheSameACLsAsEachAlone(t *testing.T) {
+	filters := []kmsg.DeleteACLsRequestFilter{
+		filterRow(named("orders")), filterRow(named("none")), filterRow(named("ord")),
+		filterRow(named("orders"), func(row *kmsg.DeleteACLsRequestFilter) { row.ResourcePatternType = kmsg.ACLResourcePatternTypeMatch }),
+		filterRow(func(row *kmsg.DeleteACLsRequestFilter) { row.Principal = new("User:bob") }),
+		filterRow(named("kept"), func(row *kmsg.DeleteACLsRequestFilter) { row.Operation = kmsg.ACLOperationWrite }),
+	}
+	b := newBench(t, ruled)
+	ask[*kmsg.CreateACLsResponse](b, newRules(3,
+		sampleRule(),
+		sampleRule(func(r *auth.Rule) { r.Name = "kept" }),
+		sampleRule(func(r *auth.Rule) { r.Name, r.Pattern = "ord", auth.Prefixed }),
+		sampleRule(func(r *auth.Rule) { r.Principal = "User:bob" }),
+	))
+	var matched []int
+	for _, result := range ask[*kmsg.DeleteACLsResponse](b, withoutRules(3, filters...)).Results {
+		matched = append(matched, len(result.MatchingACLs))
+	}
+	if want := []int{2, 0, 1, 3, 1, 0}; !slices.Equal(matched, want) {
+		t.Errorf("the filters match %v ACLs, want %v", matched, want)
+	}
+	if left := b.describedNames(3, filterRow()); left != "kept:1" {
+		t.Errorf("left: %s", left)
+	}
+}
+
 func TestCreateACLsWarnsOfAPrincipalThatMatchesNoUser(t *testing.T) {
 	var log strings.Builder
 	b := newBench(t, ruled, func(s *setup) { s.logger = zerolog.New(&log) })

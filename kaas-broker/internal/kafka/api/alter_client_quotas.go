@@ -124,13 +124,18 @@ func (h *Handlers) alterQuotas(ctx context.Context, all []quotaAlteration) {
 }
 
 func alteredQuotas(quotas []auth.Quota, entities []auth.Entity, wanted []*kmsg.AlterClientQuotasRequestEntry) []auth.Quota {
-	places := make(map[auth.Entity]int, len(quotas))
+	places := make(map[auth.Entity]int, len(entities))
+	for _, entity := range entities {
+		places[entity] = -1
+	}
 	for i := range quotas {
-		places[quotas[i].Entity] = i
+		if _, altered := places[quotas[i].Entity]; altered {
+			places[quotas[i].Entity] = i
+		}
 	}
 	for i, entity := range entities {
-		at, there := places[entity]
-		if !there {
+		at := places[entity]
+		if at < 0 {
 			at = len(quotas)
 			quotas = append(quotas, auth.Quota{Entity: entity})
 		}

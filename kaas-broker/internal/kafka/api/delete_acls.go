@@ -13,6 +13,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -24,6 +25,9 @@ import (
 
 // mostDeleted bounds the answer: each of many filters may match every rule.
 const mostDeleted = 100_000
+
+// maxScans is how many filters compare all ACLs. For more of them, building an index is cheaper.
+const maxScans = 4
 
 // ruleDeletion is one filter of a request, and what it matches.
 type ruleDeletion struct {
@@ -60,35 +64,35 @@ func (h *Handlers) deleteACLs(ctx context.Context, r *protocol.Request, request 
 
 func (h *Handlers) removeRules(ctx context.Context, deletions []ruleDeletion) error {
 	return h.changePolicy(ctx, func(next *policy.Policy) error {
-		gone := make([]bool, len(next.Rules))
+		gone := map[auth.Rule]bool{}
 		listed := 0
+		var index policyIndex // of this draft, whose memory the next one uses again
 		for i := range deletions {
-			if deletions[i].err != nil {
+			d := &deletions[i]
+			if d.err != nil {
 				continue
 			}
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			deletions[i].matches = nil
-			for at, rule := range next.Rules {
-				if !deletions[i].filter.Matches(rule) {
+			candidates := next.Rules
+			if len(deletions) > maxScans {
+				candidates = index.rules(next.Rules, &d.filter)
+			}
+			d.matches = nil
+			for _, rule := range candidates {
+				if !d.filter.Matches(rule) {
 					continue
 				}
 				listed++
 				if listed > mostDeleted {
 					return refuse(kerr.InvalidRequest, "the filters match more than %d ACLs together; delete them in several requests", mostDeleted)
 				}
-				gone[at] = true
-				deletions[i].matches = append(deletions[i].matches, rule)
+				gone[rule] = true
+				d.matches = append(d.matches, rule)
 			}
 		}
-		left := next.Rules[:0]
-		for at, rule := range next.Rules {
-			if !gone[at] {
-				left = append(left, rule)
-			}
-		}
-		next.Rules = left
+		next.Rules = slices.DeleteFunc(next.Rules, func(rule auth.Rule) bool { return gone[rule] })
 		return nil
 	})
 }

@@ -30,7 +30,7 @@ func (h *Handlers) describeACLs(ctx context.Context, r *protocol.Request, reques
 		Principal: request.Principal, Host: request.Host, Operation: request.Operation, PermissionType: request.PermissionType,
 	})
 	rows := make(map[protected]int)
-	for _, rule := range h.Policies.Current().Rules {
+	for _, rule := range h.policyIndex.rules(h.Policies.Current().Rules, &filter) {
 		if !filter.Matches(rule) {
 			continue
 		}

@@ -28,7 +28,7 @@ func (h *Handlers) describeClientQuotas(ctx context.Context, r *protocol.Request
 	}
 	response.ErrorMessage = new("")
 	response.Entries = []kmsg.DescribeClientQuotasResponseEntry{} // null stands for an error
-	for _, q := range h.Policies.Current().Quotas {
+	for _, q := range h.policyIndex.quotas(h.Policies.Current().Quotas, filter) {
 		if parts := entityParts(q.Entity); filter.matches(parts) {
 			response.Entries = append(response.Entries, describedQuota(parts, q.Limits))
 		}

@@ -30,6 +30,7 @@ type Groups interface {
 	Fetch(ctx context.Context, id string, r coordinator.FetchRequest) ([]coordinator.FetchedOffset, error)
 	Describe(ctx context.Context, id string) (group.Description, error)
 	List(ctx context.Context) ([]coordinator.Listed, error)
+	ListPossibleReaders(ctx context.Context, topics map[string]bool) ([]coordinator.Listed, error)
 	Delete(ctx context.Context, id string) error
 	ConsumerHeartbeat(ctx context.Context, id string, h consumer.Heartbeat) (consumer.HeartbeatResult, error)
 	DescribeConsumers(ctx context.Context, id string) (consumer.Description, error)

@@ -185,6 +185,8 @@ type Handlers struct {
 	surveys  surveys
 	latest   atomic.Pointer[policyValues]
 
+	policyIndex policyIndex
+
 	failovers failoverNotices
 	meters    meters
 	producers producerstats.Table

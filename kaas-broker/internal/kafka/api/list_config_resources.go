@@ -38,7 +38,9 @@ func (h *Handlers) listConfigResources(ctx context.Context, r *protocol.Request,
 	}
 	size := 0
 	for _, kind := range kinds {
-		for _, name := range h.configResourceNames(kind) {
+		names := h.configResourceNames(kind)
+		response.ConfigResources = slices.Grow(response.ConfigResources, len(names))
+		for _, name := range names {
 			row := kmsg.NewListConfigResourcesResponseConfigResource()
 			row.Name, row.Type = name, int8(kind)
 			response.ConfigResources = append(response.ConfigResources, row)
@@ -72,7 +74,9 @@ func (h *Handlers) configResourceNames(kind kmsg.ConfigResourceType) (names []st
 	case kmsg.ConfigResourceTypeClientMetrics:
 		return slices.Sorted(maps.Keys(h.Policies.Current().Subscriptions))
 	case kmsg.ConfigResourceTypeTopic:
-		for _, topic := range h.Catalog.Snapshot().Topics() {
+		topics := h.Catalog.Snapshot()
+		names = make([]string, 0, topics.Len())
+		for _, topic := range topics.Topics() {
 			names = append(names, topic.Name)
 		}
 	default: // brokers and their loggers

@@ -14,11 +14,13 @@ package api
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
@@ -31,7 +33,7 @@ func (h *Handlers) listGroups(ctx context.Context, r *protocol.Request, request 
 	response.Groups = []kmsg.ListGroupsResponseGroup{}
 	var all []coordinator.Listed
 	var err error
-	incomplete := h.listCovered(ctx, r, &request.UnknownTags, &response.UnknownTags, func() { all, err = h.Groups.List(ctx) })
+	incomplete := h.listCovered(ctx, r, &request.UnknownTags, &response.UnknownTags, func() { all, err = h.groupsFor(ctx, r.Conn, &request.UnknownTags) })
 	if err != nil {
 		return nil, err
 	}
@@ -41,6 +43,7 @@ func (h *Handlers) listGroups(ctx context.Context, r *protocol.Request, request 
 		states = filterOf(request.StatesFilter, canonicalState)
 	}
 	mayAll := h.hasClusterACL(r.Conn, auth.Describe)
+	response.Groups = slices.Grow(response.Groups, len(all))
 	for _, g := range all {
 		switch {
 		case !states.allows(g.State.String()) || !types.allows(g.Type.String()):
@@ -52,6 +55,21 @@ func (h *Handlers) listGroups(ctx context.Context, r *protocol.Request, request 
 		}
 	}
 	return response, nil
+}
+
+// groupsFor applies adminapi.Coverage.Topics. It ignores them if the client may not describe one, because
+// the result would tell which groups read that topic.
+func (h *Handlers) groupsFor(ctx context.Context, conn *protocol.Conn, tags *kmsg.Tags) ([]coordinator.Listed, error) {
+	filter, _, err := adminapi.Get[adminapi.Coverage](tags)
+	hidden := func(topic string) bool { return !h.hasACL(conn, auth.Describe, auth.Topic, topic) }
+	if err != nil || len(filter.Topics) == 0 || slices.ContainsFunc(filter.Topics, hidden) {
+		return h.Groups.List(ctx)
+	}
+	topics := map[string]bool{}
+	for _, topic := range filter.Topics {
+		topics[topic] = true
+	}
+	return h.Groups.ListPossibleReaders(ctx, topics)
 }
 
 func canonicalState(state string) string {

@@ -15,6 +15,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -41,6 +42,7 @@ func (h *Handlers) listTransactions(ctx context.Context, r *protocol.Request, re
 		return response, nil //nolint:nilerr // the response has the error
 	}
 	response.UnknownStateFilters = append(response.UnknownStateFilters, list.UnknownStates...)
+	response.TransactionStates = slices.Grow(response.TransactionStates, len(list.Transactions))
 	for _, listed := range list.Transactions {
 		if !h.hasACL(r.Conn, auth.Describe, auth.TransactionalID, listed.ID) {
 			continue

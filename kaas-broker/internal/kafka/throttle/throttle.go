@@ -8,6 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-auth/quota"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/memo"
 	"github.com/kaas-rs/kaas/kaas-codec"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -40,6 +41,8 @@ const (
 type Throttle struct {
 	meters *quota.Meters
 	totals totals
+
+	applied memo.Identity[auth.Quota]
 }
 
 // New returns a Throttle without any quota. A nil clock is time.Now.
@@ -50,8 +53,13 @@ func New(now func() time.Time) *Throttle {
 	return &Throttle{meters: quota.New(now), totals: totals{now: now, rows: make(map[Throttled]*totalRow)}}
 }
 
-// Apply takes over the quotas of a policy.
-func (t *Throttle) Apply(p *policy.Policy) { t.meters.Apply(p.Quotas) }
+// Apply takes over the quotas of a policy. Calls must not overlap.
+func (t *Throttle) Apply(p *policy.Policy) {
+	if quotas := memo.IdentityOf(p.Quotas); quotas != t.applied {
+		t.applied = quotas
+		t.meters.Apply(p.Quotas)
+	}
+}
 
 // Totals lists who was throttled, and for how long in all.
 func (t *Throttle) Totals() map[Throttled]time.Duration { return t.totals.all() }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/memo"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/adminauth"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
@@ -32,7 +33,7 @@ func NewACLs(c config.Authorization) *ACLs {
 
 // Apply puts the ACLs of a policy in force, also for requests in flight. Calls must not overlap.
 func (a *ACLs) Apply(p *policy.Policy) {
-	if slices.Equal(a.indexed, p.Rules) {
+	if memo.IdentityOf(a.indexed) == memo.IdentityOf(p.Rules) || slices.Equal(a.indexed, p.Rules) {
 		return
 	}
 	a.index.Store(a.index.Load().Replace(a.indexed, p.Rules))

@@ -1,7 +1,10 @@
 package access
 
 import (
+	"strings"
+
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/memo"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
@@ -36,21 +39,28 @@ func CloseRevoked(server func() *protocol.Server) func(*policy.Policy) {
 const userPrefix = "User:"
 
 func revokedPrincipals(former, next *policy.Policy) map[string]bool {
-	revoked, hadPassword := map[string]bool{}, map[string]bool{}
+	revoked := map[string]bool{}
 	for user := range former.Users {
-		hadPassword[userPrefix+user] = true
 		if len(next.Users[user]) == 0 {
 			revoked[userPrefix+user] = true
 		}
 	}
+	if memo.IdentityOf(former.Rules) == memo.IdentityOf(next.Rules) {
+		return revoked
+	}
 	remaining := map[auth.Rule]bool{}
-	for _, rule := range next.Rules {
-		if rule.Permission == auth.Deny {
-			remaining[rule] = true
+	for i := range next.Rules {
+		if next.Rules[i].Permission == auth.Deny {
+			remaining[next.Rules[i]] = true
 		}
 	}
-	for _, rule := range former.Rules {
-		if rule.Permission == auth.Deny && !remaining[rule] && hadPassword[rule.Principal] {
+	for i := range former.Rules {
+		rule := &former.Rules[i]
+		if rule.Permission != auth.Deny || remaining[*rule] {
+			continue
+		}
+		user, isUser := strings.CutPrefix(rule.Principal, userPrefix)
+		if _, hadPassword := former.Users[user]; isUser && hadPassword {
 			revoked[rule.Principal] = true
 		}
 	}

@@ -54,8 +54,13 @@ func (s *Site) End() {
 
 // Try runs a command line without its leading "kaas".
 func (s *Site) Try(line string) (output string, succeeded bool) {
+	return s.TryArguments(strings.Fields(line))
+}
+
+// TryArguments is Try for arguments that may have spaces.
+func (s *Site) TryArguments(arguments []string) (output string, succeeded bool) {
 	var text bytes.Buffer
-	code := cli.Run(strings.Fields(line), cli.Process{
+	code := cli.Run(arguments, cli.Process{
 		Context: s.T.Context(), Environ: []string{"KAAS_BOOTSTRAP_SERVER=" + strings.Join(s.Bootstrap(), ",")},
 		Stdin: strings.NewReader(""), Stdout: &text, Stderr: &text, Dial: s.Client(2),
 	})

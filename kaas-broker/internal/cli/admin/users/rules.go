@@ -14,8 +14,17 @@ import (
 
 // Rules returns the rules of a principal such as User:ada, or all rules if that is empty.
 func Rules(ctx context.Context, cluster kmsg.Requestor, principal string) ([]auth.Rule, error) {
+	return RulesOn(ctx, cluster, principal, auth.Resource{Type: auth.AnyResource})
+}
+
+// RulesOn returns those of Rules that apply to a resource, by name, prefix or wildcard. An empty name
+// stands for all names.
+func RulesOn(ctx context.Context, cluster kmsg.Requestor, principal string, on auth.Resource) ([]auth.Rule, error) {
 	request := kmsg.NewPtrDescribeACLsRequest()
-	request.ResourceType, request.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
+	request.ResourceType, request.ResourcePatternType = kmsg.ACLResourceType(on.Type), kmsg.ACLResourcePatternTypeAny
+	if on.Name != "" {
+		request.ResourceName, request.ResourcePatternType = &on.Name, kmsg.ACLResourcePatternTypeMatch
+	}
 	request.Operation, request.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
 	if principal != "" {
 		request.Principal = &principal

@@ -64,8 +64,9 @@ func New(o Options) *Fetcher {
 
 // ApplyPolicy sets the definitions of the mirrors. It never blocks.
 func (f *Fetcher) ApplyPolicy(p *policy.Policy) {
-	f.policy.Store(p)
-	wake(f.changed)
+	if former := f.policy.Swap(p); len(former.Mirrors)+len(p.Mirrors) > 0 {
+		wake(f.changed)
+	}
 }
 
 // Progress describes a mirror's partitions that this broker leads, promoted ones too, in no order.
