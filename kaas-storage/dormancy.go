@@ -10,7 +10,10 @@ package storage
 // No durability depends on this. A missed wake-up would delay housekeeping until the next retention
 // check, which visits all partitions.
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // dormantAfter is how many visits in a row must find a partition quiet. With two, a wake-up that
 // races with one visit is still followed by another, and needs no lock.
@@ -26,6 +29,12 @@ func (e *Engine) Awake() (awake []*Partition) {
 		}
 	}
 	return awake
+}
+
+// Troubled returns the open partitions that have records from the future, or an error from Damage,
+// CompactionError, ProducerLimitError or RemoteError, in no order. It may return others too.
+func (e *Engine) Troubled() []*Partition {
+	return slices.DeleteFunc(e.Awake(), func(p *Partition) bool { return !p.hasProblem() && p.ProducerLimitError() == nil })
 }
 
 func (p *Partition) isDormant() bool { return p.quietVisits.Load() >= dormantAfter }

@@ -52,12 +52,14 @@ type Failure struct {
 }
 
 // Health is Availability, with the damage of the partitions that are served.
-func (m *Manager) Health() Health {
-	awake := m.options.Engine.Awake()
+func (m *Manager) Health() Health { return m.healthOf(m.options.Engine.Awake()) }
+
+// healthOf looks for damage only in the suspects.
+func (m *Manager) healthOf(suspects []*storage.Partition) Health {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	h := m.availabilityLocked()
-	for _, e := range m.awakeLocked(awake) {
+	for _, e := range m.awakeLocked(suspects) {
 		if d := e.damage(); d.Err != nil {
 			h.Damaged = append(h.Damaged, d)
 		}

@@ -32,8 +32,9 @@ func (m *Manager) Leading() []Leading {
 }
 
 // Awake is like Leading, but leaves out the dormant partitions; see storage.Engine.Awake.
-func (m *Manager) Awake() []Leading {
-	awake := m.options.Engine.Awake()
+func (m *Manager) Awake() []Leading { return m.leadingAmong(m.options.Engine.Awake()) }
+
+func (m *Manager) leadingAmong(awake []*storage.Partition) []Leading {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	entries := m.awakeLocked(awake)

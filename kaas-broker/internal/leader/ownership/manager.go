@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
@@ -145,7 +146,8 @@ type Manager struct {
 	stop    context.CancelFunc
 	work    sync.WaitGroup
 
-	handovers handoverQueue
+	handovers  handoverQueue
+	lastSearch atomic.Pointer[search] // see troubled
 
 	mu           sync.Mutex
 	closed       bool

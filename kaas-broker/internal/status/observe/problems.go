@@ -19,15 +19,15 @@ const maxListed = 10
 // A message should stay the same while its problem lasts. One that names a topic must set Topic, so
 // that clients without Describe on it do not get the message.
 func (b *Broker) FindProblems() []declare.Problem {
-	partitions, awake := b.Partitions.Health(), b.Partitions.Awake()
+	partitions, troubled := b.Partitions.RecentHealth(), b.Partitions.Troubled()
 	all := slices.Concat(
 		b.volumeProblems(),
 		b.mountProblems(),
 		b.partitionProblems(&partitions),
 		b.takeoverProblems(&partitions),
-		producerProblems(awake),
-		b.maintenanceProblems(awake),
-		b.timestampProblems(awake),
+		producerProblems(troubled),
+		b.maintenanceProblems(troubled),
+		b.timestampProblems(troubled),
 		b.repairProblems(),
 		b.expiryProblems(),
 		b.leadershipProblems(&partitions),

@@ -52,6 +52,9 @@ type sampler struct {
 }
 
 func (b *Broker) laggingUploads() (f findings) {
+	if b.Catalog.Snapshot().Counts().Tiered == 0 {
+		return nil
+	}
 	led := map[string]int64{}
 	for _, p := range b.Partitions.Awake() { // includes all that are tiered
 		led[p.Topic]++

@@ -123,8 +123,8 @@ func damagedPartition(d ownership.Damage) declare.Problem {
 }
 
 // producerProblems lists the partitions that refuse new idempotent producers.
-func producerProblems(awake []ownership.Leading) (f findings) {
-	for _, led := range awake {
+func producerProblems(troubled []ownership.Leading) (f findings) {
+	for _, led := range troubled {
 		if led.Partition.ProducerLimitError() == nil {
 			continue
 		}
@@ -135,8 +135,8 @@ func producerProblems(awake []ownership.Leading) (f findings) {
 }
 
 // maintenanceProblems lists background work that fails while its partition is served.
-func (b *Broker) maintenanceProblems(awake []ownership.Leading) (f findings) {
-	for _, led := range awake {
+func (b *Broker) maintenanceProblems(troubled []ownership.Leading) (f findings) {
+	for _, led := range troubled {
 		if err := led.Partition.CompactionError(); err != nil && led.Partition.Damage() == nil {
 			f.topicf(declare.CompactionFailing, led.Topic, "partition %s-%d is not fully compacted: %v", led.Topic, led.Index, err)
 		}

@@ -18,10 +18,10 @@ const (
 )
 
 // timestampProblems lists the partitions whose cleanup cannot pass a record from the future.
-func (b *Broker) timestampProblems(awake []ownership.Leading) (f findings) {
+func (b *Broker) timestampProblems(troubled []ownership.Leading) (f findings) {
 	topics := b.Catalog.Snapshot()
 	now := time.Now().UnixMilli()
-	for _, led := range awake {
+	for _, led := range troubled {
 		t, exists := topics.ByID(led.TopicID)
 		if !exists || !cleansByTime(t) {
 			continue

@@ -42,7 +42,7 @@ func (b *Broker) reportTiering(r *health.Report) {
 // tieringFailures names one failing partition for each topic. Engine.RemoteError would not do: any
 // successful request clears it, and its text can name a topic that the client may not describe.
 func (b *Broker) tieringFailures() (all findings) {
-	for _, led := range b.Partitions.Awake() {
+	for _, led := range b.Partitions.Troubled() {
 		if err := led.Partition.RemoteError(); err != nil {
 			cause := strings.ReplaceAll(err.Error(), "\n", "; ")
 			all.topicf(declare.RemoteRequestsFailing, led.Topic, "tiered storage fails for partition %s-%d: %s", led.Topic, led.Index, cause)

@@ -121,7 +121,7 @@ var queries = map[string]query{
 	"moves":    func(s *snapshot, q url.Values) (any, error) { return s.moves.query(q) },
 	"mirrors":  func(s *snapshot, q url.Values) (any, error) { return s.mirrors.query(q) },
 	"topic":    func(s *snapshot, q url.Values) (any, error) { return s.topicHeading(q.Get("topic")), nil },
-	"group":    func(s *snapshot, q url.Values) (any, error) { return s.groups.find(s.group(q).Name), nil },
+	"group":    func(s *snapshot, q url.Values) (any, error) { return s.groupHeading(s.group(q).Name), nil },
 	"settings": func(s *snapshot, q url.Values) (any, error) {
 		return newTable(settingColumns, s.settingRows(q.Get("topic"))).query(q)
 	},

@@ -37,8 +37,8 @@ var settingColumns = columns[settingRow]{
 
 // settingRows lists what DescribeConfigs returns for a topic on this broker.
 func (s *snapshot) settingRows(topic string) []settingRow {
-	i := slices.IndexFunc(s.metadata.Topics, func(t Topic) bool { return t.Name == topic })
-	if i < 0 {
+	i, found := s.topicAt[topic]
+	if !found {
 		return nil
 	}
 	var rows []settingRow
@@ -56,11 +56,11 @@ type topicHeading struct {
 
 // topicHeading returns nil for a topic that does not exist.
 func (s *snapshot) topicHeading(name string) *topicHeading {
-	row := s.topics.find(name)
-	if row == nil {
+	i, found := s.topicAt[name]
+	if !found {
 		return nil
 	}
-	return &topicHeading{*row, retention(s.settingRows(name))}
+	return &topicHeading{s.topics.rows[i], retention(s.settingRows(name))}
 }
 
 // retention says in a few words which records a topic keeps.

@@ -3,7 +3,6 @@ package statuspage
 import (
 	"cmp"
 	"net/url"
-	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
@@ -20,6 +19,10 @@ type snapshot struct {
 	unread     map[string]lagSum         // see unreadLag
 	byGroup    map[string]Group
 	metadata   Metadata
+
+	topicAt map[string]int   // the position in topics.rows and in metadata.Topics
+	groupAt map[string]int   // the position in groups.rows
+	readers map[string][]int // by topic, the positions of its groups
 }
 
 type topicRow struct {
@@ -64,10 +67,14 @@ type groupRow struct {
 }
 
 func newSnapshot(c *cluster) *snapshot {
-	s := &snapshot{overview: c.overview(), partitions: c.partitions(), unread: map[string]lagSum{}, byGroup: map[string]Group{}, metadata: c.Metadata}
+	s := &snapshot{
+		overview: c.overview(), partitions: c.partitions(), unread: map[string]lagSum{}, byGroup: map[string]Group{}, metadata: c.Metadata,
+		topicAt: map[string]int{}, groupAt: map[string]int{}, readers: map[string][]int{},
+	}
 	topics, unreported := make([]topicRow, len(c.Topics)), 0
 	for i, t := range c.Topics {
 		topics[i] = s.topicRow(t.Name, c.history.Topics[t.Name])
+		s.topicAt[t.Name] = i
 		s.overview.Bytes += topics[i].Bytes
 		s.overview.add(topics[i].Remote)
 		s.unread[t.Name] = s.unreadLag(t.Name)
@@ -80,7 +87,12 @@ func newSnapshot(c *cluster) *snapshot {
 			// While a slot moves, two brokers may report its groups.
 			if _, seen := s.byGroup[g.Name]; !seen {
 				s.byGroup[g.Name] = g
-				groups = append(groups, groupRowOf(g, p.Node, s.lagOf(g, g.topics())))
+				s.groupAt[g.Name] = len(groups)
+				read := g.topics()
+				for _, topic := range read {
+					s.readers[topic] = append(s.readers[topic], len(groups))
+				}
+				groups = append(groups, groupRowOf(g, p.Node, s.lagOf(g, read)))
 			}
 		}
 		s.overview.Groups += p.OmittedGroups
@@ -174,13 +186,21 @@ func (s *snapshot) group(q url.Values) Group {
 	return Group{Name: name}
 }
 
+// groupHeading returns nil for a group that does not exist.
+func (s *snapshot) groupHeading(name string) *groupRow {
+	if i, found := s.groupAt[name]; found {
+		return &s.groups.rows[i]
+	}
+	return nil
+}
+
 // readerRows lists the groups that read a topic, with their lag in that topic.
 func (s *snapshot) readerRows(topic string) []groupRow {
 	var rows []groupRow
-	for _, whole := range s.groups.rows {
-		if g := s.byGroup[whole.Name]; slices.Contains(g.topics(), topic) {
-			rows = append(rows, groupRowOf(g, whole.Coordinator, s.lagOf(g, []string{topic})))
-		}
+	for _, i := range s.readers[topic] {
+		whole := &s.groups.rows[i]
+		g := s.byGroup[whole.Name]
+		rows = append(rows, groupRowOf(g, whole.Coordinator, s.lagOf(g, []string{topic})))
 	}
 	return rows
 }

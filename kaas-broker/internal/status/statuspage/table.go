@@ -72,14 +72,6 @@ func (t *table[R]) query(q url.Values) (tablePage[R], error) {
 	return tablePage[R]{len(t.rows), len(rows), offset, rows[offset:min(offset+limit, len(rows))]}, nil
 }
 
-// find returns the row whose filter text is exactly this, or nil.
-func (t *table[R]) find(text string) *R {
-	if i := slices.IndexFunc(t.rows, func(r R) bool { return t.text(r) == text }); i >= 0 {
-		return &t.rows[i]
-	}
-	return nil
-}
-
 func parameter(q url.Values, name string, fallback int) (int, error) {
 	if !q.Has(name) {
 		return fallback, nil
