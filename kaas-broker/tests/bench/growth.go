@@ -1,14 +1,15 @@
 package main
 
 // The benchmark -growth times many operations beside a small and a ten times larger inventory. This
-// file measures. The operations are the tables in growthrequests.go and growthcommands.go.
+// file measures. The operations are the tables in growthrequests.go, growthgroups.go,
+// growthcommands.go and growthstages.go.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,8 +20,13 @@ const (
 	growthFactor = 10
 	// growthTopics is the size of the large inventory. With -quick it is a fifth.
 	growthTopics = 5000
-	// growthTime is for how long an operation is repeated.
-	growthTime = 300 * time.Millisecond
+	// An operation is repeated for growthPeriods of growthPeriod each, or until growthLimit has passed.
+	growthPeriods = 5
+	growthPeriod  = 50 * time.Millisecond
+	growthLimit   = 2500 * time.Millisecond
+	// settleTime lets a broker checkpoint and close the new partitions before the first row.
+	settleTime    = 10 * time.Second
+	growthTimeout = 10 * time.Minute
 )
 
 // scope says how an operation's input grows. Its value is how much its cost may grow.
@@ -40,6 +46,7 @@ type growthRow struct {
 	run   func(context.Context, *inventory) error
 	// onlyKaas is set for what Kafka lacks.
 	onlyKaas bool
+	stage    *growthStage // nil: one running broker
 }
 
 // growthCost is the mean cost of one run of a row.
@@ -50,7 +57,8 @@ type growthCost struct {
 }
 
 func growthRows(works string) []growthRow {
-	rows := slices.Concat(readingRequests(), healthRoutes(), readingCommands(), changingRequests(), changingCommands(), consoleCommands())
+	rows := slices.Concat(healthRoutes(), readingRequests(), readingCommands(), changingRequests(), groupRequests(), changingCommands(),
+		consoleCommands(), snapshotCommands(), mirrorCommands(), offlineCommands(), clusterOperations())
 	return slices.DeleteFunc(rows, func(r growthRow) bool {
 		return !slices.ContainsFunc(strings.Split(works, "|"), func(part string) bool { return strings.Contains(r.name, part) })
 	})
@@ -62,17 +70,19 @@ func runGrowth(ctx context.Context, f *flags, r *benchmark, stdout io.Writer) er
 		return fmt.Errorf("-works %s: no operation has such a name", f.works)
 	}
 	report := growthReport{Command: f.command(), Machine: describeMachine(ctx, r.dir), Topics: growthTopics, Costs: map[string]growthCosts{}}
-	repeatFor := growthTime
+	period := growthPeriod
 	if f.quick {
 		report.Topics /= 5
-		repeatFor /= 3
+		period /= 2
 	}
 	var failed error
 	for _, c := range r.contestants {
-		run := growthRun{benchmark: r, contestant: c, rows: rows, repeatFor: repeatFor, costs: growthCosts{}}
+		run := growthRun{benchmark: r, contestant: c, rows: rows, period: period, costs: growthCosts{}}
 		report.Costs[c.name] = run.costs
-		if err := run.run(ctx, report.Topics); err != nil {
-			failed = errors.Join(failed, fmt.Errorf("%s: %w", c.name, err))
+		for _, brokers := range []int{1, clusterSize} {
+			if err := run.run(ctx, brokers, report.Topics); err != nil {
+				failed = errors.Join(failed, fmt.Errorf("%s: %w", c.name, err))
+			}
 		}
 	}
 	text := report.markdown(rows)
@@ -83,65 +93,97 @@ func runGrowth(ctx context.Context, f *flags, r *benchmark, stdout io.Writer) er
 	return errors.Join(failed, report.failures(rows))
 }
 
-// growthRun measures all rows on one broker, first with the small inventory.
+// growthRun measures all rows for one contestant, first with the small inventory.
 type growthRun struct {
 	*benchmark
 	contestant contestant
 	rows       []growthRow
-	repeatFor  time.Duration
+	period     time.Duration
 	costs      growthCosts
 }
 
-func (g *growthRun) run(ctx context.Context, topics int) (err error) {
-	dir := filepath.Join(g.dir, g.contestant.name)
-	if err := os.MkdirAll(dir, 0o750); err != nil {
-		return err
+// run measures the rows that need this number of brokers.
+func (g *growthRun) run(ctx context.Context, brokers, topics int) (err error) {
+	_, isKaas := g.contestant.launcher.(kaasLauncher)
+	rows := slices.DeleteFunc(slices.Clone(g.rows), func(r growthRow) bool {
+		return r.onlyKaas && !isKaas || (r.stage == clustered) != (brokers > 1)
+	})
+	if len(rows) == 0 {
+		return nil
 	}
-	v, err := startInventory(ctx, g.contestant.launcher, dir)
+	v, err := startInventory(ctx, g.contestant.launcher, brokers, filepath.Join(g.dir, fmt.Sprint(g.contestant.name, "-", brokers)))
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, v.stop(ctx)) }()
 	for _, size := range []int{topics / growthFactor, topics} {
-		g.sayf("%s: create %d topics", g.contestant.name, size)
+		g.sayf("%s: create %d topics on %d brokers", g.contestant.name, size, brokers)
 		if err := v.grow(ctx, size); err != nil {
 			return err
 		}
+		if err := sleep(ctx, settleTime); err != nil {
+			return err
+		}
 		g.sayf("%s: measure beside %d topics", g.contestant.name, size)
-		for _, r := range g.rows {
-			if r.onlyKaas && v.kaas == "" {
-				continue
+		for _, row := range rows {
+			if err := v.enter(ctx, row.stage); err != nil {
+				return fmt.Errorf("prepare for %s: %w", row.name, err)
 			}
-			cost, err := g.measure(ctx, v, r, g.repeatFor)
-			if err == nil && size == topics {
-				err = g.profile(ctx, v, r)
+			if err := g.record(ctx, v, row, size == topics); err != nil {
+				return err
 			}
-			if ctx.Err() != nil {
-				return ctx.Err()
-			}
-			if err != nil {
-				cost.Error = err.Error()
-			}
-			g.costs[r.name] = append(g.costs[r.name], cost)
+		}
+		if err := v.enter(ctx, nil); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// measure repeats a row after a run that warms up. The broker's background work in that time counts.
-func (g *growthRun) measure(ctx context.Context, v *inventory, r growthRow, length time.Duration) (growthCost, error) {
-	ctx, cancel := context.WithTimeout(ctx, wireTimeout)
-	defer cancel()
-	if err := r.run(ctx, v); err != nil {
-		return growthCost{}, err
+// record adds the cost or the error of a row to the results. It fails only if ctx has ended.
+func (g *growthRun) record(ctx context.Context, v *inventory, r growthRow, large bool) error {
+	cost, err := g.measure(ctx, v, r)
+	if err == nil && large {
+		err = g.profile(ctx, v, r)
 	}
+	if err != nil {
+		cost.Error = err.Error()
+	}
+	g.costs[r.name] = append(g.costs[r.name], cost)
+	return ctx.Err()
+}
+
+// measure returns the median cost of several periods, because a garbage collection or the background
+// work for an earlier row can multiply the cost of one.
+func (g *growthRun) measure(ctx context.Context, v *inventory, r growthRow) (growthCost, error) {
+	began := time.Now()
+	first, err := meanCost(ctx, v, r, 0)
+	if err != nil || time.Since(began) > growthLimit {
+		return first, err // warming up would make no difference
+	}
+	var costs []growthCost
+	for began = time.Now(); len(costs) < growthPeriods && time.Since(began) < growthLimit; {
+		cost, err := meanCost(ctx, v, r, g.period)
+		if err != nil {
+			return growthCost{}, err
+		}
+		costs = append(costs, cost)
+	}
+	slices.SortFunc(costs, func(a, b growthCost) int { return cmp.Compare(a.CPU, b.CPU) })
+	return costs[(len(costs)-1)/2], nil
+}
+
+// meanCost runs a row at least once. The brokers' background work counts.
+func meanCost(ctx context.Context, v *inventory, r growthRow, length time.Duration) (growthCost, error) {
+	ctx, cancel := context.WithTimeout(ctx, growthTimeout)
+	defer cancel()
 	before, err := v.cpuTime()
 	if err != nil {
 		return growthCost{}, err
 	}
 	began := time.Now()
 	runs := 0.0
-	for ; time.Since(began) < length; runs++ {
+	for ; runs == 0 || time.Since(began) < length; runs++ {
 		if err := r.run(ctx, v); err != nil {
 			return growthCost{}, err
 		}
@@ -153,11 +195,11 @@ func (g *growthRun) measure(ctx context.Context, v *inventory, r growthRow, leng
 
 // profile repeats a row under the profiler, if that is wanted.
 func (g *growthRun) profile(ctx context.Context, v *inventory, r growthRow) error {
-	if g.profiles.dir == "" || v.kaas == "" {
+	if g.profiles.dir == "" || v.kaas == "" || !v.server.running {
 		return nil
 	}
-	return g.profiles.around(ctx, v.server, strings.ReplaceAll(r.name, "/", ""), func() error {
-		_, err := g.measure(ctx, v, r, g.profiles.length)
+	return g.profiles.around(ctx, v.server, fmt.Sprintf("%.100s", strings.ReplaceAll(r.name, "/", "")), func() error {
+		_, err := meanCost(ctx, v, r, g.profiles.length)
 		return err
 	})
 }

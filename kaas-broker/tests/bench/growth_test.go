@@ -2,13 +2,17 @@ package main
 
 import (
 	"errors"
+	"os"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
 )
 
 func TestGrowthRowsHaveDistinctNames(t *testing.T) {
@@ -18,6 +22,55 @@ func TestGrowthRowsHaveDistinctNames(t *testing.T) {
 			t.Errorf("two rows are named %q, and would share their results", row.name)
 		}
 		seen[row.name] = true
+	}
+}
+
+// withoutGrowthRow says why a command has no row.
+var withoutGrowthRow = map[string]string{
+	"kaas backups adopt":      "restic does the work",
+	"kaas backups create":     "restic does the work, after kaas snapshots create and verify",
+	"kaas brokers unregister": "it succeeds once for each broker",
+	"kaas check-storage":      "it reads no topic",
+	"kaas drill":              "it has topics of its own, and waits for faults",
+	"kaas format-level set":   "it succeeds once for each level",
+	"kaas mirror create":      "it succeeds once for each mirror",
+	"kaas mirror delete":      "it succeeds once for each mirror",
+	"kaas mirror push":        "it needs a promoted mirror",
+	"kaas move-cluster-dir":   "it reads no topic",
+	"kaas snapshots restore":  "it succeeds once for each directory",
+	"kaas topics restore":     "it needs soft deletion, with which the other rows would grow the inventory",
+	"kaas volumes drain":      "it succeeds once for each volume",
+}
+
+func TestEveryAPIAndCommandHasAGrowthRow(t *testing.T) {
+	var names strings.Builder
+	for _, row := range growthRows("") {
+		names.WriteString(" " + strings.NewReplacer("; ", " kaas ", ",", "").Replace(row.name) + " ")
+	}
+	page, err := os.ReadFile("../../../docs/reference/apis.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var wanted []string
+	for _, row := range regexp.MustCompile(`(?m)^\| \d+ \| \[?(\w+)`).FindAllStringSubmatch(string(page), -1) {
+		wanted = append(wanted, row[1])
+	}
+	if len(wanted) == 0 {
+		t.Fatal("the reference lists no API")
+	}
+	for _, command := range cli.NewCommand().Commands() {
+		for _, verb := range command.Commands() {
+			wanted = append(wanted, verb.CommandPath())
+		}
+		if !command.HasSubCommands() && !command.Hidden {
+			wanted = append(wanted, command.CommandPath())
+		}
+	}
+	for _, name := range wanted {
+		_, exempt := withoutGrowthRow[name]
+		if has := strings.Contains(names.String(), " "+name+" "); has == exempt {
+			t.Errorf("%s needs either a row or an exemption", name)
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -14,30 +15,42 @@ import (
 func readingCommands() []growthRow {
 	return []growthRow{
 		commandRow(oneItem, "version"),
-		commandRow(oneItem, "format-level"),
+		commandRow(oneItem, "format-level describe"),
+		commandRow(oneItem, "completion bash"),
 		commandRow(allItems, "status"),
 		commandRow(allItems, "doctor"),
-		commandRow(allItems, "brokers"),
-		commandRow(allItems, "volumes"),
-		commandRow(oneItem, "clients"),
-		commandRow(oneItem, "snapshots"),
+		commandRow(allItems, "brokers list"),
+		commandRow(allItems, "volumes list"),
+		commandRow(oneItem, "clients list"),
+		commandRow(oneItem, "clients list --group-by user"),
+		commandRow(oneItem, "snapshots list"),
 		commandRow(allItems, "topics list"),
 		commandRow(allItems, "topics list -o json"),
+		commandRow(allItems, "topics list --deleted"),
 		commandRow(oneItem, "topics describe ONE"),
+		commandRow(allItems, "topics describe ALL -o yaml"),
 		commandRow(allItems, "topics describe ALL"),
 		commandRow(allItems, "topics describe --regex item-.*"),
 		commandRow(allItems, "groups list"),
+		commandRow(allItems, "groups describe ALL --behind"),
+		commandRow(oneItem, "groups list -t ONE"),
 		commandRow(oneItem, "groups describe ONE"),
+		commandRow(allItems, "groups describe everything"),
 		commandRow(allItems, "groups describe ALL"),
 		commandRow(allItems, "transactions list"),
+		commandRow(allItems, "transactions list --open"),
 		commandRow(oneItem, "transactions describe ONE"),
 		commandRow(allItems, "transactions describe ALL"),
 		commandRow(oneItem, "config describe"),
 		commandRow(oneItem, "config describe -t ONE"),
+		commandRow(oneItem, "config describe --all"),
+		commandRow(oneItem, "config describe -g ONE"),
 		commandRow(allItems, "acls list"),
+		commandRow(oneItem, "acls list -t ONE"),
 		commandRow(oneItem, "acls list ONE"),
 		commandRow(allItems, "users list"),
 		commandRow(allItems, "quotas list"),
+		commandRow(oneItem, "quotas list --user ONE"),
 		commandRow(allItems, "export"),
 		commandRow(allItems, "diff -f export.yaml"),
 		commandRow(allItems, "apply -f export.yaml"),
@@ -48,14 +61,27 @@ func changingCommands() []growthRow {
 	return []growthRow{
 		commandRow(oneItem, "topics create new-UNIQUE", "topics delete new-UNIQUE"),
 		commandRow(oneItem, "topics clone ONE new-UNIQUE", "topics delete new-UNIQUE"),
+		commandRow(oneItem, "topics clone ONE new-UNIQUE --groups", "topics delete new-UNIQUE"),
+		commandRow(allItems, "topics delete ALL --dry-run"),
 		commandRow(oneItem, "topics alter ONE -c max.message.bytes=100000UNIQUE"),
 		commandRow(allItems, "topics alter ALL -c max.message.bytes=100000UNIQUE"),
 		commandRow(oneItem, "topics delete-records ONE -p 0 --before 0"),
-		commandRow(oneItem, "config set -t ONE max.message.bytes=100000UNIQUE"),
+		commandRow(oneItem, "config set -t ONE max.message.bytes=100000UNIQUE", "config unset -t ONE max.message.bytes"),
+		commandRow(allItems, "config set log.retention.ms=100000000UNIQUE", "config unset log.retention.ms"),
 		commandRow(oneItem, "groups reset-offsets ONE --to earliest"),
+		commandRow(allItems, "groups reset-offsets everything --to 1h"),
+		commandRow(allItems, "groups reset-offsets everything --from-file offsets.json"),
+		commandRow(allItems, "groups reset-offsets new --to-group everything", "groups delete new"),
+		commandRow(oneItem, "groups reset-offsets new -t ONE --to latest", "groups delete-offsets new -t ONE"),
+		commandRow(allItems, "groups delete ALL --dry-run"),
+		commandRow(oneItem, "groups remove-member ONE --all"),
+		commandRow(oneItem, "transactions abort ONE"),
+		commandRow(oneItem, "clients close --user ONE"),
 		commandRow(oneItem, "acls create new --allow 'read topic new'", "acls delete new --all"),
-		commandRow(oneItem, "users add new", "users remove new"),
-		commandRow(oneItem, "quotas set --user ONE producer_byte_rate=100000UNIQUE"),
+		commandRow(oneItem, "users add new", "users password new", "users remove new"),
+		commandRow(oneItem, "quotas set --user new producer_byte_rate=1MiB", "quotas delete --user new"),
+		commandRow(oneItem, "volumes move ONE default"),
+		commandRow(allItems, "repair-partition --all"),
 	}
 }
 
@@ -63,16 +89,24 @@ func consoleCommands() []growthRow {
 	return []growthRow{
 		commandRow(oneItem, "produce -t sink hello"),
 		commandRow(oneItem, "consume -t lines --from-beginning -n 1"),
+		commandRow(oneItem, "consume -t lines --last 5 -e"),
+		commandRow(oneItem, "consume -t lines -g new-UNIQUE --from-beginning -n 1", "groups delete new-UNIQUE"),
 		commandRow(allItems, "consume -t lines -e"),
+		commandRow(allItems, "consume -t lines -e --since 1h --key absent"),
 		commandRow(allItems, "consume -t lines -e -o json"),
 		commandRow(allItems, "produce -t sink <lines.txt"),
 		commandRow(allItems, "produce -t sink --input json <lines.json"),
 	}
 }
 
+// snapshotCommands leave much background work, so they come late.
+func snapshotCommands() []growthRow {
+	return []growthRow{commandRow(allItems, "snapshots create new --timeout 10m", "snapshots verify data/.kaas-snapshots/new", "snapshots delete new")}
+}
+
 func healthRoutes() []growthRow {
 	return []growthRow{
-		{name: "an idle second", scope: oneItem, run: func(ctx context.Context, _ *inventory) error { return sleep(ctx, time.Second) }},
+		idleRow(),
 		routeRow(oneItem, "/healthz"),
 		routeRow(oneItem, "/readyz"),
 		routeRow(allItems, "/metrics"),
@@ -80,7 +114,19 @@ func healthRoutes() []growthRow {
 		routeRow(allItems, "/status/overview"),
 		routeRow(allItems, "/status/topics"),
 		routeRow(allItems, "/status/groups"),
+		routeRow(allItems, "/status/moves"),
+		routeRow(allItems, "/status/mirrors"),
+		routeRow(oneItem, "/status/topic?topic=ONE"),
+		routeRow(oneItem, "/status/settings?topic=ONE"),
+		routeRow(oneItem, "/status/readers?topic=ONE"),
+		routeRow(oneItem, "/status/partitions?topic=ONE"),
+		routeRow(oneItem, "/status/group?group=ONE"),
+		routeRow(oneItem, "/status/members?group=ONE"),
 	}
+}
+
+func idleRow() growthRow {
+	return growthRow{name: "an idle second", scope: oneItem, run: func(ctx context.Context, _ *inventory) error { return sleep(ctx, time.Second) }}
 }
 
 // commandRow runs command lines of kaas, one after the other. See inventory.commands for their syntax.
@@ -117,7 +163,7 @@ func (v *inventory) command(ctx context.Context, words []string) error {
 	var stderr strings.Builder
 	command := exec.CommandContext(ctx, v.kaas)
 	command.Dir = v.server.dir
-	command.Env = []string{"KAAS_BOOTSTRAP_SERVER=" + v.server.address}
+	command.Env = []string{"KAAS_BOOTSTRAP_SERVER=" + cmp.Or(v.mirror, v.server).address}
 	command.Stderr = &stderr
 	for _, word := range words {
 		switch word[0] {
@@ -151,7 +197,8 @@ func (v *inventory) command(ctx context.Context, words []string) error {
 // routeRow gets a path of the health address.
 func routeRow(s scope, path string) growthRow {
 	run := func(ctx context.Context, v *inventory) error {
-		request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+healthAddress(v.server.address)+path, http.NoBody)
+		url := "http://" + healthAddress(v.server.address) + strings.ReplaceAll(path, "ONE", v.names[0])
+		request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 		if err != nil {
 			return err
 		}

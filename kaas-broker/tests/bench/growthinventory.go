@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -25,52 +26,90 @@ const (
 	linesPerTopic = 100
 )
 
-// inventory is a broker with a number of items. Each item is a name, which a topic with a record in
-// each partition, a group with its offsets, a transactional id, two ACLs and a quota share.
+// inventory is a broker or a cluster with a number of items. Each item is a name, which a topic with a
+// record in each partition, a group with its offsets, a transactional id, a user, two ACLs and a quota share.
 type inventory struct {
-	server *server
-	client *kgo.Client
-	kaas   string // the program, or empty for Kafka
-	names  []string
-	ids    map[string][16]byte // of the topics
+	cluster
+
+	server      *server // the first broker
+	mirror      *server // nil outside of the stage mirrored
+	node        int32   // the id of the first broker
+	stage       *growthStage
+	client      *kgo.Client
+	kaas        string // the program, or empty for Kafka
+	saslAddress string // of a single kaas
+	names       []string
+	ids         map[string][16]byte // of the topics
 
 	serial      int           // the last result of unique
 	commandTime time.Duration // CPU time of all commands so far
 }
 
-func startInventory(ctx context.Context, by launcher, dir string) (*inventory, error) {
-	settings := []string{"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS"}
+// startInventory starts several brokers only of kaas.
+func startInventory(ctx context.Context, by launcher, brokers int, dir string) (*inventory, error) {
 	v := &inventory{ids: map[string][16]byte{}}
-	var err error
-	switch l := by.(type) {
-	case kaasLauncher:
-		v.kaas, err = filepath.Abs(l.binary) // commands run in another folder
-		l.health = true
-		l.overrides = append(settings, "group.initial.rebalance.delay.ms=0")
-		by = l
-	case apacheLauncher:
-		l.overrides = slices.Concat(l.overrides, settings)
-		by = l
-	}
+	addresses, err := freeAddresses(brokers + 1)
 	if err != nil {
 		return nil, err
 	}
-	if v.server, err = newServer(by, dir); err != nil {
-		return nil, err
+	if l, isKaas := by.(kaasLauncher); isKaas {
+		if v.kaas, err = filepath.Abs(l.binary); err != nil { // commands run in another folder
+			return nil, err
+		}
 	}
+	for i, address := range addresses[:brokers] {
+		s := &server{dir: filepath.Join(dir, strconv.Itoa(i+1)), address: address, timeout: startTimeout}
+		switch l := withInventorySettings(by).(type) {
+		case kaasLauncher:
+			if brokers > 1 {
+				l.node, l.shared = i+1, filepath.Join(dir, "shared")
+			} else {
+				v.saslAddress, l.saslAddress = addresses[1], addresses[1]
+			}
+			s.launcher = l
+		default:
+			s.launcher = l
+		}
+		if err := os.MkdirAll(s.dir, 0o750); err != nil {
+			return nil, err
+		}
+		v.brokers = append(v.brokers, s)
+	}
+	v.server = v.brokers[0]
 	v.client, err = kgo.NewClient(kgo.SeedBrokers(v.server.address), kgo.BrokerMaxReadBytes(1<<30), kgo.RequestTimeoutOverhead(wireTimeout))
 	if err != nil {
 		return nil, err
 	}
-	if err := v.server.start(ctx); err != nil {
+	if err := v.start(ctx); err != nil {
 		return nil, errors.Join(err, v.stop(ctx))
 	}
+	described, err := v.ask(ctx, metadataOf(v, nil))
+	if err != nil {
+		return nil, errors.Join(err, v.stop(ctx))
+	}
+	v.node = described.(*kmsg.MetadataResponse).Brokers[0].NodeID
 	return v, nil
+}
+
+func withInventorySettings(by launcher) launcher {
+	settings := []string{"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS"}
+	switch l := by.(type) {
+	case kaasLauncher:
+		l.health = true
+		l.overrides = append(settings, "group.initial.rebalance.delay.ms=0", "sasl.enabled.mechanisms=SCRAM-SHA-256")
+		return l
+	case apacheLauncher:
+		l.overrides = slices.Concat(l.overrides, settings, []string{
+			"share.coordinator.state.topic.replication.factor=1", "share.coordinator.state.topic.min.isr=1",
+		})
+		return l
+	}
+	return by
 }
 
 func (v *inventory) stop(ctx context.Context) error {
 	v.client.Close()
-	return v.server.kill(ctx)
+	return errors.Join(v.stopMirror(ctx), v.end(ctx, syscall.SIGKILL))
 }
 
 // grow adds items until there are count.
@@ -85,7 +124,7 @@ func (v *inventory) grow(ctx context.Context, count int) error {
 		}
 		v.names = append(v.names, added...)
 	}
-	if v.kaas == "" {
+	if v.kaas == "" || len(v.brokers) > 1 {
 		return nil
 	}
 	return v.writeInputs(ctx)
@@ -101,27 +140,31 @@ func (v *inventory) add(ctx context.Context, names []string) error {
 	}
 	requests := []kmsg.Request{
 		findCoordinatorOf(v, names), &kmsg.FindCoordinatorRequest{CoordinatorType: 1, CoordinatorKeys: names},
-		produceOf(v, names), createACLsOf(v, names), alterQuotasOf(v, names),
+		createACLsOf(v, names), alterQuotasOf(v, names), createUsersOf(v, names),
+	}
+	if len(v.brokers) == 1 { // the client does not route this request
+		requests = append(requests, produceOf(v, names))
 	}
 	for _, name := range names {
 		requests = append(requests, offsetCommitOf(v, []string{name}), initProducerIDOf(v, []string{name}))
 	}
 	for _, request := range requests {
-		if err := v.askUntilLoaded(ctx, request); err != nil {
+		if _, err := v.askUntilLoaded(ctx, request); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// askUntilLoaded repeats a request while new partitions and coordinators load.
-func (v *inventory) askUntilLoaded(ctx context.Context, request kmsg.Request) error {
+// askUntilLoaded repeats a request while new partitions and coordinators load, or a transaction ends.
+func (v *inventory) askUntilLoaded(ctx context.Context, request kmsg.Request) (kmsg.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, wireTimeout)
 	defer cancel()
 	for {
-		_, err := v.ask(ctx, request)
-		if !kerr.IsRetriable(err) || sleep(ctx, 50*time.Millisecond) != nil {
-			return err
+		response, err := v.ask(ctx, request)
+		passes := kerr.IsRetriable(err) || errors.Is(err, kerr.ConcurrentTransactions)
+		if !passes || sleep(ctx, 50*time.Millisecond) != nil {
+			return response, err
 		}
 	}
 }
@@ -137,7 +180,8 @@ func (v *inventory) writeInputs(ctx context.Context) error {
 		return err
 	}
 	return v.commands(ctx,
-		"topics delete lines sink --if-exists", "topics create lines sink -p 1", "produce -t lines <lines.txt", "export >export.yaml")
+		"topics delete lines sink --if-exists", "topics create lines sink -p 1", "produce -t lines <lines.txt", "export >export.yaml",
+		"groups reset-offsets everything --regex -t item-.* --to earliest --yes", "groups describe everything -o json >offsets.json")
 }
 
 func (v *inventory) file(name string) string { return filepath.Join(v.server.dir, name) }
@@ -149,14 +193,29 @@ func (v *inventory) unique() string {
 }
 
 func (v *inventory) cpuTime() (time.Duration, error) {
-	broker, err := exactCPUTime(v.server.number)
-	return broker + v.commandTime, err
+	total := v.commandTime
+	for _, s := range append(slices.Clip(v.brokers), v.mirror) {
+		if s == nil || !s.running {
+			continue
+		}
+		used, err := exactCPUTime(s.number)
+		if err != nil {
+			return 0, err
+		}
+		total += used
+	}
+	return total, nil
 }
 
 // ask sends a request in the newest version that both sides know. It fails if any part of the response
 // has an error code, so that no refusal is timed.
 func (v *inventory) ask(ctx context.Context, request kmsg.Request) (kmsg.Response, error) {
-	response, err := v.client.SeedBrokers()[0].Request(ctx, request)
+	var to kmsg.Requestor = v.client.SeedBrokers()[0]
+	// The client finds the right broker, and the versions of AddPartitionsToTxn that are meant for producers.
+	if len(v.brokers) > 1 || request.Key() == kmsg.AddPartitionsToTxn.Int16() {
+		to = v.client
+	}
+	response, err := to.Request(ctx, request)
 	if err == nil {
 		err = firstErrorIn(reflect.ValueOf(response))
 	}

@@ -3,6 +3,8 @@ package main
 // The functions of this file build the requests of growthrequests.go. Most are of the type requestOf.
 
 import (
+	"crypto/pbkdf2"
+	"crypto/sha256"
 	"strings"
 	"time"
 
@@ -11,7 +13,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
-const requestTimeoutMillis = 120_000
+const (
+	requestTimeoutMillis = 120_000
+	// inventoryPassword is that of every user.
+	inventoryPassword = "password"
+	scramSHA256       = 1
+)
 
 func forEach[A, B any](all []A, build func(A) B) []B {
 	built := make([]B, len(all))
@@ -52,6 +59,37 @@ func createTopicsOf(_ *inventory, names []string) kmsg.Request {
 func deleteTopicsOf(_ *inventory, names []string) kmsg.Request {
 	return &kmsg.DeleteTopicsRequest{TimeoutMillis: requestTimeoutMillis, Topics: forEach(names, func(name string) kmsg.DeleteTopicsRequestTopic {
 		return kmsg.DeleteTopicsRequestTopic{Topic: &name}
+	})}
+}
+
+func createPartitionsOf(_ *inventory, names []string) kmsg.Request {
+	return &kmsg.CreatePartitionsRequest{TimeoutMillis: requestTimeoutMillis, Topics: forEach(names, func(name string) kmsg.CreatePartitionsRequestTopic {
+		return kmsg.CreatePartitionsRequestTopic{Topic: name, Count: inventoryPartitions + 1}
+	})}
+}
+
+// reassignmentsOf names the only broker.
+func reassignmentsOf(v *inventory, names []string) kmsg.Request {
+	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
+	partitions := []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: []int32{v.node}}}
+	request.Topics = forEach(names, func(name string) kmsg.AlterPartitionAssignmentsRequestTopic {
+		return kmsg.AlterPartitionAssignmentsRequestTopic{Topic: name, Partitions: partitions}
+	})
+	return request
+}
+
+func abortMarkersOf(_ *inventory, names []string) kmsg.Request {
+	const unusedProducerID = 1 << 40
+	topics := forEach(names, func(name string) kmsg.WriteTxnMarkersRequestMarkerTopic {
+		return kmsg.WriteTxnMarkersRequestMarkerTopic{Topic: name, Partitions: partitionIndexes()}
+	})
+	return &kmsg.WriteTxnMarkersRequest{Markers: []kmsg.WriteTxnMarkersRequestMarker{{ProducerID: unusedProducerID, Topics: topics}}}
+}
+
+func replaceConfigsOf(v *inventory, names []string) kmsg.Request {
+	configs := []kmsg.AlterConfigsRequestResourceConfig{{Name: "retention.ms", Value: new("100000000" + v.unique())}}
+	return &kmsg.AlterConfigsRequest{Resources: forEach(names, func(name string) kmsg.AlterConfigsRequestResource {
+		return kmsg.AlterConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name, Configs: configs}
 	})}
 }
 
@@ -139,14 +177,16 @@ func findCoordinatorOf(_ *inventory, names []string) kmsg.Request {
 	return &kmsg.FindCoordinatorRequest{CoordinatorKeys: names}
 }
 
-// offsetCommitOf commits for the first name. Its offsets differ each time, so that they must be stored.
+// offsetCommitOf commits for the group of the first name. Its offsets differ each time, so that they must be stored.
 func offsetCommitOf(v *inventory, names []string) kmsg.Request {
 	partitions := forEach(partitionIndexes(), func(i int32) kmsg.OffsetCommitRequestTopicPartition {
 		return kmsg.OffsetCommitRequestTopicPartition{Partition: i, LeaderEpoch: -1, Metadata: new(v.unique())}
 	})
 	request := kmsg.NewPtrOffsetCommitRequest()
 	request.Group = names[0]
-	request.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: names[0], TopicID: v.ids[names[0]], Partitions: partitions}}
+	request.Topics = forEach(names, func(name string) kmsg.OffsetCommitRequestTopic {
+		return kmsg.OffsetCommitRequestTopic{Topic: name, TopicID: v.ids[name], Partitions: partitions}
+	})
 	return request
 }
 
@@ -192,6 +232,28 @@ func deleteACLsOf(_ *inventory, names []string) kmsg.Request {
 			ResourceType: kmsg.ACLResourceTypeAny, ResourceName: &name, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
 			Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny,
 		}
+	})}
+}
+
+func createUsersOf(_ *inventory, names []string) kmsg.Request {
+	const iterations, salt = 4096, "0123456789abcdef"
+	salted, _ := pbkdf2.Key(sha256.New, inventoryPassword, []byte(salt), iterations, sha256.Size) // It fails only for wrong lengths.
+	return &kmsg.AlterUserSCRAMCredentialsRequest{Upsertions: forEach(names, func(name string) kmsg.AlterUserSCRAMCredentialsRequestUpsertion {
+		return kmsg.AlterUserSCRAMCredentialsRequestUpsertion{
+			Name: name, Mechanism: scramSHA256, Iterations: iterations, Salt: []byte(salt), SaltedPassword: salted,
+		}
+	})}
+}
+
+func describeUsersOf(_ *inventory, names []string) kmsg.Request {
+	return &kmsg.DescribeUserSCRAMCredentialsRequest{Users: forEach(names, func(name string) kmsg.DescribeUserSCRAMCredentialsRequestUser {
+		return kmsg.DescribeUserSCRAMCredentialsRequestUser{Name: name}
+	})}
+}
+
+func deleteUsersOf(_ *inventory, names []string) kmsg.Request {
+	return &kmsg.AlterUserSCRAMCredentialsRequest{Deletions: forEach(names, func(name string) kmsg.AlterUserSCRAMCredentialsRequestDeletion {
+		return kmsg.AlterUserSCRAMCredentialsRequestDeletion{Name: name, Mechanism: scramSHA256}
 	})}
 }
 

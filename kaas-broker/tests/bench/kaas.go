@@ -25,6 +25,8 @@ type kaasLauncher struct {
 	shared string
 	// tlsAddress is that of a second listener, or empty.
 	tlsAddress string
+	// saslAddress is that of a listener with SASL and without TLS, or empty.
+	saslAddress string
 }
 
 func (k kaasLauncher) launch(dir, address string) (*launch.Process, error) {
@@ -43,6 +45,9 @@ func (k kaasLauncher) launch(dir, address string) (*launch.Process, error) {
 	listeners := "PLAINTEXT://" + address
 	if k.tlsAddress != "" {
 		listeners += ",SSL://" + k.tlsAddress
+	}
+	if k.saslAddress != "" {
+		listeners += ",SASL_PLAINTEXT://" + k.saslAddress
 	}
 	return launch.Kaas{
 		Binary: k.binary, Settings: k.overrides, OpenFiles: k.files,
