@@ -58,7 +58,7 @@ func (s *store) explain(action string, api smithy.APIError, response *http.Respo
 	case "NoSuchBucket", "InvalidBucketName":
 		return fmt.Errorf("bucket %s does not exist: create it, or correct the URL", s.bucket)
 	case "PermanentRedirect", "AuthorizationHeaderMalformed", "IllegalLocationConstraintException", "InvalidRegion":
-		if region := response.Header.Get("X-Amz-Bucket-Region"); regionName.MatchString(region) && region != s.region {
+		if region := response.Header.Get("X-Amz-Bucket-Region"); regionName().MatchString(region) && region != s.region {
 			return fmt.Errorf("bucket %s is not in region %s: set region=%s", s.bucket, s.region, region)
 		}
 		return fmt.Errorf("the server refuses region %s for bucket %s, or the access key id is malformed", s.region, s.bucket)

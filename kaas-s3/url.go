@@ -21,9 +21,9 @@ const maxPrefixBytes = 1024 - remote.MaxKeyBytes
 // Wider than Amazon's rules, since old buckets and other servers allow more.
 var (
 	bucketName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{2,254}$`) })
-	regionName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9-]{0,62}$`)
+	regionName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9-]{0,62}$`) })
 	kmsKeyName = regexp.MustCompile(`^[!-~]+$`)
-	className  = regexp.MustCompile(`^[A-Z][A-Z0-9_-]{0,62}$`)
+	className  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Z][A-Z0-9_-]{0,62}$`) })
 )
 
 // location is a parsed URL.
@@ -83,7 +83,7 @@ func parseURL(text string) (location, error) {
 func (l *location) set(name, value string) (err error) {
 	switch name {
 	case "region":
-		if !regionName.MatchString(value) {
+		if !regionName().MatchString(value) {
 			return errors.New("region must be a name such as eu-west-1")
 		}
 		l.region = value
@@ -112,7 +112,7 @@ func (l *location) set(name, value string) (err error) {
 		}
 		l.kmsKeyID = &value
 	case "storage_class":
-		if !className.MatchString(value) {
+		if !className().MatchString(value) {
 			return errors.New("storage_class must be a name in capitals, such as STANDARD_IA")
 		}
 		if value == "GLACIER" || value == "DEEP_ARCHIVE" {

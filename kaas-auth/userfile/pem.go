@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"sync"
 )
 
 // MaxPEMBytes is the limit for a file of certificates or keys. The public CAs take about 250 KiB.
@@ -18,7 +19,7 @@ const MaxPEMBytes = 4 << 20
 var ErrNoCertificate = errors.New("there is no certificate in PEM")
 
 var (
-	pemBoundary = regexp.MustCompile(`-----(BEGIN|END) ([A-Z0-9 ]{1,64})-----`)
+	pemBoundary = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`-----(BEGIN|END) ([A-Z0-9 ]{1,64})-----`) })
 	// pemHeader matches the headers of a key in OpenSSL's legacy encryption (RFC 1421).
 	pemHeader = regexp.MustCompile(`(Proc-Type|DEK-Info):[ \t]*(\S+)`)
 )
@@ -77,7 +78,7 @@ func lineAt(text string, offset int) int { return 1 + strings.Count(text[:offset
 // nextBoundary finds a BEGIN or END marker from an offset on. kind is empty if there is none.
 func nextBoundary(text string, from int) (begin bool, kind string, start, end int) {
 	text = text[from:]
-	found := pemBoundary.FindStringSubmatchIndex(text)
+	found := pemBoundary().FindStringSubmatchIndex(text)
 	if found == nil {
 		return false, "", 0, 0
 	}

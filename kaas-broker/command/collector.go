@@ -125,6 +125,29 @@ func pace(ctx context.Context, collected, changes <-chan struct{}) {
 	}
 }
 
+// paceCommand lets a command make busyGarbage between two collections, or as much as it has in use,
+// until ctx ends. With Go's minimum of 4 MiB, collections take a fifth of the time of kaas produce.
+func paceCommand(ctx context.Context) {
+	const goPercent, goMinimumHeap = 100, 4 << 20
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	collected := collections(ctx)
+	percent := percentFor(busyGarbage, goMinimumHeap)
+	former := debug.SetGCPercent(percent)
+	defer debug.SetGCPercent(former)
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-collected:
+		}
+		metrics.Read(live)
+		if next := max(percentFor(busyGarbage, max(live[0].Value.Uint64(), goMinimumHeap)), goPercent); next != percent {
+			debug.SetGCPercent(next)
+			percent = next
+		}
+	}
+}
+
 // collections signals each garbage collection, as long as ctx lasts: an unreferenced object is
 // found by the next round.
 func collections(ctx context.Context) <-chan struct{} {

@@ -34,6 +34,9 @@ func Main(args, environ []string, stdin io.Reader, stdout, stderr io.Writer, pla
 		args = []string{"version"}
 	}
 	if cli.Handles(args) {
+		if !isSet(environ, "GOGC") {
+			defer beside(paceCommand)()
+		}
 		return cli.Run(args, cli.Process{
 			Environ: environ, Stdin: stdin, Stdout: stdout, Stderr: stderr, Version: version(), Commit: stampedCommit,
 			OpenRemoteStore: platform.remoteOpener(), Mounts: mountpoints.OfMachine(""), Telemetry: platform.canaryTelemetry(stderr),

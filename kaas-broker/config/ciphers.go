@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 )
 
 const keyCipherSuites = "ssl.cipher.suites"
@@ -13,8 +14,10 @@ const keyCipherSuites = "ssl.cipher.suites"
 var (
 	tls13Suites = []string{"TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"}
 	// javaSuite matches Java's names for TLS 1.2, without the disabled RC4, DES and anonymous suites.
-	javaSuite = regexp.MustCompile(`^TLS_(EMPTY_RENEGOTIATION_INFO_SCSV|(RSA|DHE_(RSA|DSS)|ECDHE?_(RSA|ECDSA))_WITH_` +
-		`(AES_128_(GCM_SHA256|CBC_SHA(256)?)|AES_256_(GCM_SHA384|CBC_SHA(256|384)?)|CHACHA20_POLY1305_SHA256))$`)
+	javaSuite = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^TLS_(EMPTY_RENEGOTIATION_INFO_SCSV|(RSA|DHE_(RSA|DSS)|ECDHE?_(RSA|ECDSA))_WITH_` +
+			`(AES_128_(GCM_SHA256|CBC_SHA(256)?)|AES_256_(GCM_SHA384|CBC_SHA(256|384)?)|CHACHA20_POLY1305_SHA256))$`)
+	})
 )
 
 // cipherSuites applies ssl.cipher.suites. As in Kafka, a TLS version without a listed suite is off.
@@ -34,7 +37,7 @@ func (b *builder) cipherSuites(listener string, t *TLS) {
 		switch {
 		case slices.Contains(tls13Suites, name):
 			tls13 = append(tls13, name)
-		case !javaSuite.MatchString(name):
+		case !javaSuite().MatchString(name):
 			reject(fmt.Sprintf("%.100q is unknown or insecure; want names such as TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384", name))
 			return
 		case slices.ContainsFunc(implemented, func(s *tls.CipherSuite) bool { return s.Name == name }):

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // ErrListener means that a listener is malformed or contradicts another.
@@ -26,7 +27,9 @@ func (e endpoint) String() string {
 	return e.name + "://" + host + ":" + strconv.Itoa(e.port)
 }
 
-var endpointForm = regexp.MustCompile(`^([A-Za-z0-9_.-]+)://(\[[0-9A-Fa-f:.]+(?:%[A-Za-z0-9_.-]+)?\]|[A-Za-z0-9_.-]*):([0-9]+)$`)
+var endpointForm = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^([A-Za-z0-9_.-]+)://(\[[0-9A-Fa-f:.]+(?:%[A-Za-z0-9_.-]+)?\]|[A-Za-z0-9_.-]*):([0-9]+)$`)
+})
 
 // parseEndpoints reads Kafka's list of listeners. Names come out in upper case, as Kafka compares
 // them. Every bad element is in the error, which wraps ErrListener.
@@ -35,7 +38,7 @@ func parseEndpoints(text string) ([]endpoint, error) {
 	var problems []error
 	for _, element := range strings.Split(strings.TrimRight(text, ", \n"), ",") {
 		element = strings.TrimSpace(element)
-		match := endpointForm.FindStringSubmatch(element)
+		match := endpointForm().FindStringSubmatch(element)
 		if match == nil {
 			problems = append(problems, fmt.Errorf("%w: want NAME://HOST:PORT, got %q", ErrListener, element))
 			continue

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/manual"
@@ -128,7 +129,7 @@ func (e *environment) other(name, value string, keyOf map[string]string) {
 		if err := manual.Check(value); err != nil {
 			e.reject(name, err)
 		}
-	case slices.Contains(silentVariables, name) || clientVariable.MatchString(name):
+	case slices.Contains(silentVariables, name) || clientVariable().MatchString(name):
 	case !strings.HasPrefix(name, variablePrefix) || serviceVariable.MatchString(name):
 	case slices.Contains(idleVariables, name):
 		e.warn(name, "has no effect in this version")
@@ -156,7 +157,9 @@ var silentVariables = []string{"KAAS_AUTH_DISABLED", "KAAS_REQUIRE_SASL", "KAAS_
 
 // clientVariable matches the credentials and security settings of the command line, which a broker
 // that is started from the same shell must neither follow nor refuse.
-var clientVariable = regexp.MustCompile(`^KAAS_(COMMAND_CONFIG|DEFAULT_CONNECTION|CLIENT_(USERNAME|PASSWORD|(SECURITY|SSL|SASL)_.+))$`)
+var clientVariable = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^KAAS_(COMMAND_CONFIG|DEFAULT_CONNECTION|CLIENT_(USERNAME|PASSWORD|(SECURITY|SSL|SASL)_.+))$`)
+})
 
 // idleVariables belong to parts that this version does not have.
 var idleVariables = []string{"KAAS_NAMESPACE"}

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
@@ -21,9 +22,9 @@ const volumesVariable = "KAAS_LOG_DIRS"
 const volumesAdvice = "; more places for topics are volumes, which --log-dirs NAME=PATH,... (" + keyVolumes + ") adds"
 
 var (
-	volumeName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,39}$`)
+	volumeName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,39}$`) })
 	// label is what both sides of one may be, as Kubernetes allows it.
-	label = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9_./-]{0,61}[A-Za-z0-9])?$`)
+	label = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9_./-]{0,61}[A-Za-z0-9])?$`) })
 )
 
 // namesVolumes tells a list of volumes from the path of a data directory.
@@ -88,7 +89,7 @@ func parseVolume(entry string) (v Volume, reason string) {
 	case name == dataVolume:
 	case name == "cluster":
 		return v, "The name cluster is taken"
-	case !volumeName.MatchString(name):
+	case !volumeName().MatchString(name):
 		return v, "Names of volumes have 1 to 40 lower-case letters, digits and '-', no '-' in front; want NAME=PATH"
 	case path == "":
 		return v, "The volume has no path; want " + name + "=/PATH"
@@ -115,7 +116,7 @@ func describeVolume(v *Volume, part string) (reason string) {
 		v.Cordoned = true
 	case !isLabel:
 		return "Unknown word " + part + "; behind the path may stand :reserved, :cordoned and labels such as :class=premium"
-	case !label.MatchString(key) || !label.MatchString(value):
+	case !label().MatchString(key) || !label().MatchString(value):
 		return "The label " + part + " must be NAME=VALUE, each of letters, digits, '-', '_', '.' and '/'"
 	case v.Labels[key] != "":
 		return "The label " + key + " is given twice"

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -47,7 +48,7 @@ Names with characters that a shell would interpret are not offered. Bash needs t
 // shellSafe matches names that every shell takes literally. Any client can choose a group's name,
 // and completion scripts expand or insert what they get. A tab, a line break and a leading
 // "_activeHelp_ " also have a meaning in cobra's protocol.
-var shellSafe = regexp.MustCompile(`^[\pL\pN_.][\pL\pN_.:/+-]*$`)
+var shellSafe = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\pL\pN_.][\pL\pN_.:/+-]*$`) })
 
 // lister fetches the names of one kind.
 type lister func(client *admin.Client, ctx context.Context) ([]string, error)
@@ -67,7 +68,7 @@ func completeNames(cluster func() clientconfig.Cluster, list lister) cobra.Compl
 			return list(client, ctx)
 		})
 		return slices.DeleteFunc(names, func(name string) bool {
-			return !strings.HasPrefix(name, typed) || !shellSafe.MatchString(name) || slices.Contains(args, name)
+			return !strings.HasPrefix(name, typed) || !shellSafe().MatchString(name) || slices.Contains(args, name)
 		}), cobra.ShellCompDirectiveNoFileComp
 	}
 }

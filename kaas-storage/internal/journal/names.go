@@ -20,6 +20,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -30,8 +31,8 @@ const Dir = "__cluster.journal"
 const claimName = "open"
 
 var (
-	namePattern = regexp.MustCompile(`^[A-Za-z0-9-]{1,64}\.[A-Z2-7]{26,64}$`)
-	filePattern = regexp.MustCompile(`^[0-9]{20}\.journal$`)
+	namePattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9-]{1,64}\.[A-Z2-7]{26,64}$`) })
+	filePattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[0-9]{20}\.journal$`) })
 )
 
 func newName(owner, origin string) string { return owner + "." + origin + rand.Text() }
@@ -42,7 +43,7 @@ func fileName(number int64) string { return fmt.Sprintf("%020d.journal", number)
 func temporaryName(name string) string { return "." + name + ".tmp" }
 
 // ValidName reports whether a journal can have this name.
-func ValidName(name string) bool { return namePattern.MatchString(name) }
+func ValidName(name string) bool { return namePattern().MatchString(name) }
 
 // Info describes one journal in Dir.
 type Info struct {
@@ -87,7 +88,7 @@ func Files(dir vfs.Dir) (names []string, open bool, err error) {
 	entries, err := dir.List()
 	for _, entry := range entries {
 		open = open || entry.Name == claimName
-		if !entry.IsDir && filePattern.MatchString(entry.Name) {
+		if !entry.IsDir && filePattern().MatchString(entry.Name) {
 			names = append(names, entry.Name)
 		}
 	}

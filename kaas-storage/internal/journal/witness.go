@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -25,7 +26,9 @@ import (
 // before its journal's files. They take it for an empty, fenced journal, and the 22222222 makes it
 // sort first in their sweep. That requires a valid name of a journal, whose random part has no
 // digits but 2 to 7. So the numbers are written with the letters A to J for the digits 0 to 9.
-var witnessPattern = regexp.MustCompile(`^([A-Za-z0-9-]{1,64}\.)22222222([A-Z2-7]{26,36})([A-J]{10})([A-J]{10})$`)
+var witnessPattern = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^([A-Za-z0-9-]{1,64}\.)22222222([A-Z2-7]{26,36})([A-J]{10})([A-J]{10})$`)
+})
 
 // maxWitnessed bounds the result of witness.files, because a damaged name can have any numbers.
 const maxWitnessed = 1 << 16
@@ -45,7 +48,7 @@ func (w witness) String() string {
 }
 
 func parseWitness(name string) (w witness, is bool) {
-	parts := witnessPattern.FindStringSubmatch(name)
+	parts := witnessPattern().FindStringSubmatch(name)
 	if parts == nil {
 		return w, false
 	}

@@ -104,7 +104,7 @@ func IsOfLog(entry vfs.Entry) bool {
 	var n Listing
 	n.add(entry)
 	listed := len(n.Claims)+len(n.Manifests)+len(n.Segments)+len(n.Temporaries) > 0
-	return listed || (!entry.IsDir && savedName.MatchString(entry.Name))
+	return listed || (!entry.IsDir && savedName().MatchString(entry.Name))
 }
 
 // HighestClaim is the number of the highest claim, 0 when there is none.

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // Epoch numbers the leaderships of one partition: each takeover chooses one above all that came
@@ -35,7 +36,9 @@ const (
 
 // savedName matches the copies that a recovery makes of a segment or a manifest, and their
 // temporary files.
-var savedName = regexp.MustCompile(`^\.?(\d{20}|manifest)\.[0-9a-f]{8}\..*saved(\..*tmp)?$`)
+var savedName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^\.?(\d{20}|manifest)\.[0-9a-f]{8}\..*saved(\..*tmp)?$`)
+})
 
 // The numbers in names have fixed widths, so that names sort as their numbers do.
 const (

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // A value that is spread over lines without backslashes becomes stray keys. Such values are mostly
@@ -21,8 +22,8 @@ var (
 	errJoinedSecret = fmt.Errorf("%w: the value has a secret setting in it; begin that on a line of its own, "+
 		"and remove any backslash from the end of the line before", ErrSyntax)
 
-	secretKey     = regexp.MustCompile(`(?i)` + secretName + `$`)
-	secretSetting = regexp.MustCompile(`(?i)` + secretName + `(?:\s*=|\s*:\s)`)
+	secretKey     = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)` + secretName + `$`) })
+	secretSetting = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)` + secretName + `(?:\s*=|\s*:\s)`) })
 
 	propertyName = regexp.MustCompile(`^[a-z][a-z0-9_-]*(\.[a-z0-9_-]+)+$`)
 )
@@ -34,7 +35,7 @@ func IsProperty(key, value string) bool { return value != "" && propertyName.Mat
 // hasJoinedSecret reports whether a secret setting has become part of the value of an ordinary one, by a
 // stray backslash or a missing line break. Ordinary values appear in logs, and in the names of directories.
 func hasJoinedSecret(entry Entry) bool {
-	return secretSetting.MatchString(entry.Literal) && !secretKey.MatchString(entry.Key)
+	return secretSetting().MatchString(entry.Literal) && !secretKey().MatchString(entry.Key)
 }
 
 // isLoosePEM reports whether an entry begins a PEM block that it does not end, or that has no key.

@@ -4,7 +4,10 @@
 // secrets that end up elsewhere: in a URL, or in the wrong setting.
 package secrets
 
-import "regexp"
+import (
+	"regexp"
+	"sync"
+)
 
 const (
 	hidden = "[hidden]"
@@ -17,12 +20,14 @@ const (
 )
 
 var (
-	name       = regexp.MustCompile(names)
+	name       = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(names) })
 	privateKey = regexp.MustCompile(`(?s)-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----.*?(?:-----END [A-Z0-9 ]*-----|$)`)
 	// A password may have an @ or a slash, so the user information ends at the last @ of the word.
 	userInfo = regexp.MustCompile(`://\S*@`)
 	// The users of a JAAS entry are options with the prefix user_.
-	assignment = regexp.MustCompile(`((?:` + names + `|\buser_)\w*(?:\s*=\s*|:))(?:` + quotedValue + `|` + bareValue + `)`)
+	assignment = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`((?:` + names + `|\buser_)\w*(?:\s*=\s*|:))(?:` + quotedValue + `|` + bareValue + `)`)
+	})
 )
 
 // Hide returns a text without its private keys, the credentials in its URLs, and the values that it
@@ -30,8 +35,8 @@ var (
 func Hide(text string) string {
 	text = privateKey.ReplaceAllString(text, hidden)
 	text = userInfo.ReplaceAllString(text, "://"+hidden+"@")
-	return assignment.ReplaceAllString(text, "${1}"+hidden)
+	return assignment().ReplaceAllString(text, "${1}"+hidden)
 }
 
 // Named reports whether a text has the name of a secret, so that what follows it must not be quoted.
-func Named(text string) bool { return name.MatchString(text) }
+func Named(text string) bool { return name().MatchString(text) }

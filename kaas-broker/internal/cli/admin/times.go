@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/units"
@@ -19,8 +20,10 @@ var ErrNoTime = errors.New("want an age such as 15m or 7d, a time such as 2030-0
 var (
 	// digitsOnly is a date without punctuation. As milliseconds it would be before 1977 or after 2500.
 	digitsOnly = regexp.MustCompile(`^((?:19|20)\d{6})(?:(\d{4})(?:(\d\d)(\d{3})?)?)?$`)
-	dateTime   = regexp.MustCompile(`(?i)^(\d{4})(?:[-/.](\d\d?|[a-z]{3,})[-/.](\d\d?)|(\d\d)(\d\d))` +
-		`(?:(?:,? |[T_-])(\d\d?)(?::?(\d\d)(?::?(\d\d)(?:[.,](\d+))?)?)?(?: ?([ap]m)\b)?)? ?(\D.*)?$`)
+	dateTime   = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^(\d{4})(?:[-/.](\d\d?|[a-z]{3,})[-/.](\d\d?)|(\d\d)(\d\d))` +
+			`(?:(?:,? |[T_-])(\d\d?)(?::?(\d\d)(?::?(\d\d)(?:[.,](\d+))?)?)?(?: ?([ap]m)\b)?)? ?(\D.*)?$`)
+	})
 	// monthNames are the dates of HTTP, of people, and of date(1).
 	monthNames = []*regexp.Regexp{
 		regexp.MustCompile(`(?i)^(?:[a-z]+,? )?(?P<d>\d\d?)\.?[ -](?P<m>[a-z]{3,})\.?[ -](?P<y>\d{4})(?P<rest>.*)$`),
@@ -29,7 +32,9 @@ var (
 	}
 	yearLast = regexp.MustCompile(`^\d\d?[-/.]\d\d?[-/.]\d\d`)
 	// zoneOffset may be followed by the zone's name, as Go, Java and JavaScript print it.
-	zoneOffset = regexp.MustCompile(`(?i)^(?:(?:Z|UTC|GMT)|(?:UTC|GMT)? ?([+-])([01]?\d|2[0-3])(?::?([0-5]\d))?)(?: [a-z]+| ?\[.+\]| \(.+\))?$`)
+	zoneOffset = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^(?:(?:Z|UTC|GMT)|(?:UTC|GMT)? ?([+-])([01]?\d|2[0-3])(?::?([0-5]\d))?)(?: [a-z]+| ?\[.+\]| \(.+\))?$`)
+	})
 )
 
 // ParseTime reads the value of each flag that takes a point in time: an age, milliseconds since
@@ -84,7 +89,7 @@ func parseDate(text string) (time.Time, error) {
 	for _, form := range monthNames {
 		text = form.ReplaceAllString(text, "${y}-${m}-${d}${rest}")
 	}
-	m := dateTime.FindStringSubmatch(text)
+	m := dateTime().FindStringSubmatch(text)
 	switch {
 	case m == nil && yearLast.MatchString(text):
 		return time.Time{}, errors.New("the order of day, month and year is ambiguous: write the year first, as in 2030-01-31")
@@ -111,7 +116,7 @@ func parseDate(text string) (time.Time, error) {
 
 // inZone returns the time at which the clocks of a zone show wall, which is in UTC.
 func inZone(wall time.Time, zone string) (time.Time, error) {
-	if m := zoneOffset.FindStringSubmatch(zone); m != nil {
+	if m := zoneOffset().FindStringSubmatch(zone); m != nil {
 		offset, err := time.ParseDuration(m[1] + cmp.Or(m[2], "0") + "h" + cmp.Or(m[3], "0") + "m")
 		return wall.Add(-offset), err
 	}

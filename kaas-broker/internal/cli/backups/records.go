@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/url"
 	"regexp"
+	"sync"
 
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -17,7 +18,7 @@ import (
 )
 
 // segmentPath captures a topic's directory and its id.
-var segmentPath = regexp.MustCompile(`/([^/]+)/([0-9a-f-]{36})/\d+/[^/]+\.log$`)
+var segmentPath = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`/([^/]+)/([0-9a-f-]{36})/\d+/[^/]+\.log$`) })
 
 // checkRecords refuses a cluster that has records in none of the topics with records in a backup.
 // Topic ids decide, because clients fill an empty cluster with topics of the same names. A user who
@@ -53,7 +54,7 @@ func (s Series) topicsOf(ctx context.Context, b restic.Backup) (map[string]uuid.
 		if err := files.Decode(&file); err != nil {
 			return nil, fmt.Errorf("read the output of restic ls: %w", err)
 		}
-		if match := segmentPath.FindStringSubmatch(file.Path); match != nil && file.Size > 0 {
+		if match := segmentPath().FindStringSubmatch(file.Path); match != nil && file.Size > 0 {
 			name, nameErr := url.PathUnescape(match[1])
 			if id, idErr := uuid.Parse(match[2]); nameErr == nil && idErr == nil {
 				topics[name] = id

@@ -3,6 +3,7 @@ package console
 import (
 	"bufio"
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -162,6 +163,15 @@ func (r *lineReader) doubt(line []byte, unterminated bool) string {
 
 // hasControlByte allows tabs, and the escape sequences of colored logs.
 func hasControlByte(line []byte) bool {
+	// Subtracting a space from each byte of a word sets the high bit of the first one that is smaller.
+	const spaces, highBits = 0x2020202020202020, 0x8080808080808080
+	for len(line) >= 8 {
+		word := binary.LittleEndian.Uint64(line)
+		if (word-spaces)&^word&highBits != 0 {
+			break
+		}
+		line = line[8:]
+	}
 	for i, char := range line {
 		if char < ' ' && char != '\t' && !bytes.HasPrefix(line[i:], []byte("\x1b[")) {
 			return true

@@ -85,6 +85,8 @@ func TestLinesWarnOfInputThatIsNotText(t *testing.T) {
 		"schema id":            {"\x00\x00\x00\x00\x01\x06ada", "line 1 is not text"},
 		"NUL in a later line":  {"a\nb\x00\nc\x00\n", "line 2 is not text"},
 		"gzip":                 {"\x1f\x8b\x08\x00", "line 1 is not text"},
+		"NUL after 16 bytes":   {"0123456789abcdé\x00 and more text\n", "line 1 is not text"},
+		"NUL after a tab":      {"0123456\t89abcdefghi\x00\n", "line 1 is not text"},
 		"Latin-1":              {"caf\xe9\n", "line 1 is not UTF-8"},
 		"CR within a line":     {"a\rb\n", "a CR without an LF"},
 		"CR at the end":        {"a\nb\r", "a CR without an LF"},

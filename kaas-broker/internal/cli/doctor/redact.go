@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/manual"
@@ -17,8 +18,10 @@ var (
 	quoted = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"`)
 	anyURL = regexp.MustCompile(`[A-Za-z][A-Za-z0-9+.-]*://\S+`)
 	// The end of a secret is unknown, so secretTail takes the rest of the text.
-	secretTail = regexp.MustCompile(`(?is)((?:pass(?:word|wd|phrase)?|secret|token|credentials?|(?:api|access|private)[_.-]?key)\w*(?:["']\s*:|\s*=)|` +
-		`LoginModule\s|\bBearer\s|PRIVATE KEY-----).*`)
+	secretTail = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?is)((?:pass(?:word|wd|phrase)?|secret|token|credentials?|(?:api|access|private)[_.-]?key)\w*(?:["']\s*:|\s*=)|` +
+			`LoginModule\s|\bBearer\s|PRIVATE KEY-----).*`)
+	})
 )
 
 // publicSettings hides the values of the keys that kaas ignores. Nothing has validated them, and they
@@ -57,7 +60,7 @@ func redact(text string) string {
 	if page, is := strings.CutPrefix(text, manual.Link("docs/")); is && !strings.ContainsAny(page, " ?:=") {
 		return text
 	}
-	return secretTail.ReplaceAllString(anyURL.ReplaceAllStringFunc(text, redactURL), "${1}"+admin.Hidden)
+	return secretTail().ReplaceAllString(anyURL.ReplaceAllStringFunc(text, redactURL), "${1}"+admin.Hidden)
 }
 
 // redactURL keeps the scheme and the host, and the path unless that may be a web service's token. It

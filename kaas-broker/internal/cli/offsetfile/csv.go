@@ -10,16 +10,21 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/secrets"
 )
 
 var (
-	headerCell = regexp.MustCompile(`^(?:(group|topic|partition)(?:[ _-]?(?:id|name))?|(?:(?:new|current|committed)[ _-]?)?offset|committed)$`)
+	headerCell = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(?:(group|topic|partition)(?:[ _-]?(?:id|name))?|(?:(?:new|current|committed)[ _-]?)?offset|committed)$`)
+	})
 	// Spreadsheets save a number as they show it: with thousands separators, or zero decimals.
-	wholeNumber = regexp.MustCompile(`^(\d+|[1-9]\d{0,2}(?:(?:,\d{3})+|(?:\.\d{3})+|(?:[\pZ'’]\d{3})+))(?:[.,]00?)?$`)
-	thousands   = regexp.MustCompile(`^\d{1,3}([.,])000$`)
-	nonDigit    = regexp.MustCompile(`\D`)
+	wholeNumber = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(\d+|[1-9]\d{0,2}(?:(?:,\d{3})+|(?:\.\d{3})+|(?:[\pZ'’]\d{3})+))(?:[.,]00?)?$`)
+	})
+	thousands = regexp.MustCompile(`^\d{1,3}([.,])000$`)
+	nonDigit  = regexp.MustCompile(`\D`)
 )
 
 // readCSV assigns rows that name no group to group.
@@ -92,7 +97,7 @@ func trim(cells []string) (filled []string) {
 func header(cells []string) ([]string, error) {
 	names, count := make([]string, len(cells)), map[string]int{}
 	for i, cell := range cells {
-		if match := headerCell.FindStringSubmatch(strings.ToLower(cell)); match != nil {
+		if match := headerCell().FindStringSubmatch(strings.ToLower(cell)); match != nil {
 			names[i] = cmp.Or(match[1], "offset")
 			count[names[i]]++
 		} else if cell != "" {
@@ -144,7 +149,7 @@ func number(name, cell string, comma rune) (int64, error) {
 	if match := thousands.FindStringSubmatch(cell); match != nil && match[1] != map[rune]string{',': ",", ';': "."}[comma] {
 		return 0, fmt.Errorf("%s %q may have decimals or thousands: write only digits", name, cell)
 	}
-	if match := wholeNumber.FindStringSubmatch(cell); match != nil {
+	if match := wholeNumber().FindStringSubmatch(cell); match != nil {
 		if value, err := strconv.ParseInt(nonDigit.ReplaceAllString(match[1], ""), 10, 64); err == nil {
 			return value, nil
 		}

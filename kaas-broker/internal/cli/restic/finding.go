@@ -3,6 +3,7 @@ package restic
 import (
 	"bytes"
 	"regexp"
+	"sync"
 )
 
 // Finding is what restic's messages prove about a repository. Its exit code and its summary prove
@@ -19,9 +20,13 @@ const (
 )
 
 var (
-	corrupt = regexp.MustCompile(`ciphertext verification failed|(Pack|Blob) ID does not match|unexpected pack id|` +
-		`unexpected file size|invalid data returned|wrong data returned`)
-	missing = regexp.MustCompile(`pack [0-9a-f]+: does not exist|[0-9a-f]{8,}>? not found in (the )?(repository|index)`)
+	corrupt = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`ciphertext verification failed|(Pack|Blob) ID does not match|unexpected pack id|` +
+			`unexpected file size|invalid data returned|wrong data returned`)
+	})
+	missing = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`pack [0-9a-f]+: does not exist|[0-9a-f]{8,}>? not found in (the )?(repository|index)`)
+	})
 	// A later try of these may have succeeded, or the data has not arrived whole.
 	transient = regexp.MustCompile(`retrying after|partial download`)
 	// After a failed listing, restic reports each pack that it has not seen as missing.
@@ -62,9 +67,9 @@ func (f *findings) endLine() {
 	if transient.Match(line) {
 		return
 	}
-	f.corrupt = f.corrupt || corrupt.Match(line)
-	f.missing = f.missing || missing.Match(line)
-	f.unlisted = f.unlisted || skippedBackup.Match(line) && !corrupt.Match(line) && !gone.Match(line)
+	f.corrupt = f.corrupt || corrupt().Match(line)
+	f.missing = f.missing || missing().Match(line)
+	f.unlisted = f.unlisted || skippedBackup.Match(line) && !corrupt().Match(line) && !gone.Match(line)
 }
 
 func (f *findings) result() Finding {

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
@@ -16,7 +17,7 @@ import (
 const latest = "latest"
 
 // idPattern needs the 8 digits that restic prints, so that an age such as 1d is no ID.
-var idPattern = regexp.MustCompile(`^[0-9a-f]{8,64}$`)
+var idPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[0-9a-f]{8,64}$`) })
 
 // Choice selects one of restic's backups. Digits such as 20300131 set both id and before, and mean
 // the time unless a backup has that ID.
@@ -34,7 +35,7 @@ func ParseChoice(text, host string, now time.Time) (Choice, error) {
 	}
 	at, err := admin.ParseTime(text, now)
 	const lastYear = 2300 // of 13 digits as milliseconds
-	switch isID := idPattern.MatchString(text); {
+	switch isID := idPattern().MatchString(text); {
 	case isID && err == nil && strings.Trim(text, "0123456789") == "" && at.Year() < lastYear:
 		return Choice{host: host, id: text, before: at}, nil
 	case isID:

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -25,7 +26,7 @@ const (
 	maxPatternBytes = 32 << 10
 )
 
-var validName = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9._-]{0,252}$`)
+var validName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9._-]{0,252}$`) })
 
 // Change sets keys of a mirror, as package adminapi defines them. The error is an
 // *adminapi.RefusalError, or one of the stores of topics, assignment and policy.
@@ -153,7 +154,7 @@ func (o *Options) identify(ctx context.Context, d policy.Mirror) (string, error)
 // interrupted call can be repeated with the same options.
 func (g *Manager) create(ctx context.Context, name string, keys map[string]string, digest string, validateOnly bool) (err error) {
 	o := &g.options
-	if !validName.MatchString(name) {
+	if !validName().MatchString(name) {
 		return refuse("the name of a mirror has up to 253 letters, digits, dots, underscores and hyphens, and begins with a letter or digit")
 	}
 	d := policy.Mirror{Topics: adminapi.DefaultTopics, ExcludeTopics: adminapi.DefaultExcludeTopics, Groups: adminapi.DefaultGroups}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"sync"
 
 	"github.com/google/uuid"
 
@@ -12,8 +13,10 @@ import (
 )
 
 // brokerTopics matches well-known topics that brokers or their plugins write to.
-var brokerTopics = regexp.MustCompile(`^(__remote_log_metadata|__CruiseControlMetrics|strimzi\.cruisecontrol\.metrics|` +
-	`_confluent-(telemetry-)?metrics|confluent-audit-log-events|__amazon_msk_canary.*|_redpanda\.audit_log)$`)
+var brokerTopics = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(__remote_log_metadata|__CruiseControlMetrics|strimzi\.cruisecontrol\.metrics|` +
+		`_confluent-(telemetry-)?metrics|confluent-audit-log-events|__amazon_msk_canary.*|_redpanda\.audit_log)$`)
+})
 
 func (c *checker) checkTopics() {
 	var copies map[string]topicCopy // replaced, never modified
@@ -30,7 +33,7 @@ func (c *checker) checkTopics() {
 		case t.ID == uuid.Nil || t.MissingPartitions > 0:
 			c.warn(adminapi.TopicsPending, "the source has new topics or partitions that are not here yet",
 				"wait until kaas mirror describe "+c.name+" shows them as mirroring", t.Name)
-		case brokerTopics.MatchString(t.Name):
+		case brokerTopics().MatchString(t.Name):
 			c.warn(adminapi.TopicsOfBrokers, "the source's brokers keep writing to topics, which holds up a promotion",
 				"leave them out with kaas mirror promote "+c.name+" --all --exclude-topics", t.Name)
 		}

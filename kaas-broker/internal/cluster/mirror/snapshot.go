@@ -207,7 +207,7 @@ func (g *groupImport) obstacle() string {
 	at := fmt.Sprintf("%s-%d", g.differing.Topic, g.differing.Partition.Partition)
 	if g.local {
 		name := g.name
-		if !validName.MatchString(name) { // the source chooses it, and the advice is pasted into a shell
+		if !validName().MatchString(name) { // the source chooses it, and the advice is pasted into a shell
 			name = "GROUP"
 		}
 		return fmt.Sprintf("has run here, and is behind the source's offset %d in %s; let it catch up, or stop it and run "+

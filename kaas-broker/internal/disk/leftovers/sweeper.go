@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -31,8 +32,12 @@ const (
 // These match paths below a root. Other programs' files stay, and no topic's directory matches.
 var (
 	directories = regexp.MustCompile(`^(signs|\.kaas-(locks|snapshots|trials))$`)
-	temporary   = regexp.MustCompile(`(^|/)(\.[^/]+\.[A-Z2-7]{26,}\.tmp|\.kaas-probe\.[a-z2-7]{26,})$`)
-	ofBroker    = regexp.MustCompile(`^(?:\.kaas-(?:latency|space|shared)\.|signs/broker\.|\.kaas-locks/shared\.broker_)(\d+)([.@]|$)`)
+	temporary   = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(^|/)(\.[^/]+\.[A-Z2-7]{26,}\.tmp|\.kaas-probe\.[a-z2-7]{26,})$`)
+	})
+	ofBroker = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(?:\.kaas-(?:latency|space|shared)\.|signs/broker\.|\.kaas-locks/shared\.broker_)(\d+)([.@]|$)`)
+	})
 )
 
 // Root is the root of a volume, or the cluster directory.
@@ -111,7 +116,7 @@ func (p pass) sweep(parent string) error {
 }
 
 func (p pass) isOldTemporary(dir vfs.Dir, name string) bool {
-	if !temporary.MatchString(name) {
+	if !temporary().MatchString(name) {
 		return false
 	}
 	file, err := dir.Stat(path.Base(name))
@@ -120,7 +125,7 @@ func (p pass) isOldTemporary(dir vfs.Dir, name string) bool {
 
 // isOfRemovedBroker needs two passes, because a broker that is starting is not registered either.
 func (p pass) isOfRemovedBroker(dir vfs.Dir, name string) bool {
-	match := ofBroker.FindStringSubmatch(name)
+	match := ofBroker().FindStringSubmatch(name)
 	if match == nil {
 		return false
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
@@ -30,7 +31,7 @@ const (
 	dirName        = "remote_owner"
 )
 
-var tokenName = regexp.MustCompile(`^00\d{18}-[A-Z2-7]+$`)
+var tokenName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^00\d{18}-[A-Z2-7]+$`) })
 
 type token struct {
 	number int64
@@ -46,7 +47,7 @@ type tokens []token
 
 // with appends a name, if it is that of a token.
 func (ts tokens) with(name string) tokens {
-	if !tokenName.MatchString(name) {
+	if !tokenName().MatchString(name) {
 		return ts
 	}
 	digits, _, _ := strings.Cut(name, "-")

@@ -159,7 +159,7 @@ func (i Inventory) validate() error {
 	if err := CheckName(i.Name); err != nil {
 		return fmt.Errorf("has an %w", err)
 	}
-	if !namePattern.MatchString(i.ID) || i.ClusterID == "" {
+	if !namePattern().MatchString(i.ID) || i.ClusterID == "" {
 		return errors.New("has no valid id or cluster id")
 	}
 	volumes := make(map[string]bool)

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"sync"
 
 	"github.com/google/uuid"
 
@@ -40,11 +41,11 @@ var (
 	ErrExists = errors.New("a snapshot of this name exists")
 )
 
-var namePattern = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$`)
+var namePattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$`) })
 
 // CheckName returns an error unless a snapshot can have this name.
 func CheckName(name string) error {
-	if !namePattern.MatchString(name) {
+	if !namePattern().MatchString(name) {
 		return fmt.Errorf("invalid snapshot name %.80q: use 1 to 64 letters, digits, dots, underscores and dashes, "+
 			"and do not begin with a dot or a dash", name)
 	}

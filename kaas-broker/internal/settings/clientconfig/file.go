@@ -178,13 +178,13 @@ func (s settings) resolve(environ []string, wanted func(key string) bool) (setti
 func (s settings) protocol() string { return strings.ToUpper(s["security.protocol"]) }
 
 // constant matches names such as TLS and GSSAPI.
-var constant = regexp.MustCompile(`^[A-Z][A-Z_-]{1,19}[0-9]{0,3}$`)
+var constant = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Z][A-Z_-]{1,19}[0-9]{0,3}$`) })
 
 // shown names a property whose value is wrong. A value that is no constant may hold the next line or
 // a misplaced secret, and is left out.
 func shown(key, value string) string {
 	switch value = strings.TrimSpace(value); {
-	case constant.MatchString(value):
+	case constant().MatchString(value):
 		return key + "=" + value
 	case strings.ContainsAny(value, `"'#`):
 		return key + " (quotes and comments are part of a value)"

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 )
@@ -139,12 +140,14 @@ func standalone(name string, t configdef.Type, fallback string, check configdef.
 
 // offsetResets has durations as in ISO 8601, with bounded numbers so that stored values stay short.
 // It captures the days, hours, minutes and seconds.
-var offsetResets = regexp.MustCompile(
-	`^(?:earliest|latest|by_duration:(?i:P(?:(\d{1,14})D)?(?:T(?:(\d{1,15})H)?(?:(\d{1,17})M)?(?:(\d{1,18}(?:[.,]\d{0,9})?)S)?)?))$`)
+var offsetResets = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(
+		`^(?:earliest|latest|by_duration:(?i:P(?:(\d{1,14})D)?(?:T(?:(\d{1,15})H)?(?:(\d{1,17})M)?(?:(\d{1,18}(?:[.,]\d{0,9})?)S)?)?))$`)
+})
 
 func offsetReset(_ string, v configdef.Value) (string, string) {
 	text := v.Text()
-	if offsetResets.MatchString(text) && (text == "earliest" || text == "latest" || !strings.ContainsAny(text[len(text)-1:], "PpTt")) {
+	if offsetResets().MatchString(text) && (text == "earliest" || text == "latest" || !strings.ContainsAny(text[len(text)-1:], "PpTt")) {
 		return "", ""
 	}
 	return text, "Value must be earliest, latest or by_duration:PnDTnHnMn.nS"

@@ -69,7 +69,7 @@ const (
 // Timestamp returns where a new share-partition starts: Latest, Earliest, or a time in milliseconds
 // since 1970.
 func (r OffsetReset) Timestamp(now time.Time) int64 {
-	parts := offsetResets.FindStringSubmatch(string(r))
+	parts := offsetResets().FindStringSubmatch(string(r))
 	switch {
 	case r == "earliest":
 		return Earliest

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 )
@@ -42,10 +43,12 @@ func throttledReplicas(_ string, v configdef.Value) (string, string) {
 
 // release matches the version names that a Kafka 3.7 accepts: three numbers below 1.0, two from
 // there on, with a patch number or a feature level behind them.
-var release = regexp.MustCompile(`^(0\.(8\.[0-2]|9\.0|10\.[0-2]|11\.0)|1\.[01]|2\.[0-8]|3\.[0-8])(-IV[0-9]|\.[0-9.]+)?$`)
+var release = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(0\.(8\.[0-2]|9\.0|10\.[0-2]|11\.0)|1\.[01]|2\.[0-8]|3\.[0-8])(-IV[0-9]|\.[0-9.]+)?$`)
+})
 
 func formatVersion(_ string, v configdef.Value) (string, string) {
-	if release.MatchString(v.Text()) {
+	if release().MatchString(v.Text()) {
 		return "", ""
 	}
 	return v.Text(), "Version " + v.Text() + " is not a valid version"
