@@ -131,6 +131,7 @@ func (p *Partition) compact(ctx context.Context, c compactionCandidate) error {
 type compactionRun struct {
 	p          *Partition
 	config     Config // see compactionCandidate
+	merges     bool   // see compactionCandidate
 	generation uint32 // in the names of the outputs
 	inputs     []*segment.Segment
 	plan       *compaction.Plan
@@ -145,7 +146,8 @@ type compactionRun struct {
 
 func newCompactionRun(p *Partition, c compactionCandidate, generation uint32) *compactionRun {
 	return &compactionRun{
-		p: p, config: c.config, generation: generation, inputs: c.inputs, firstDirty: c.firstDirty, plan: compaction.NewPlan(compaction.Scope{}),
+		p: p, config: c.config, merges: c.merges, generation: generation, inputs: c.inputs, firstDirty: c.firstDirty,
+		plan: compaction.NewPlan(compaction.Scope{}),
 	}
 }
 
@@ -179,10 +181,7 @@ func (r *compactionRun) write(ctx context.Context) error {
 		return err
 	}
 	defer r.p.volume.Leave()
-	if err := r.prepare(ctx); err != nil {
-		return err
-	}
-	if err := r.survey(ctx); err != nil {
+	if err := r.decide(ctx); err != nil {
 		return err
 	}
 	if len(r.inputs) == 0 {
@@ -195,6 +194,17 @@ func (r *compactionRun) write(ctx context.Context) error {
 		return &StorageError{Op: "sync directory", Path: r.p.dir.Path(), Err: err}
 	}
 	return nil
+}
+
+// decide finds out which records stay.
+func (r *compactionRun) decide(ctx context.Context) error {
+	if r.merges {
+		return r.prepareMerge()
+	}
+	if err := r.prepare(ctx); err != nil {
+		return err
+	}
+	return r.survey(ctx)
 }
 
 // commit is steps 3 and 4 of Partition.compact.
@@ -242,10 +252,13 @@ func (r *compactionRun) commit(ctx context.Context) error {
 	return nil
 }
 
-// inputsLive reports whether the inputs are still the first segments of the log. That ends when one
-// of them is removed, as by a new log start.
+// inputsLive reports whether the inputs are still in the log. That ends when one of them is removed,
+// as by a new log start.
 func (r *compactionRun) inputsLive() bool {
-	live := *r.p.segments.Load()
+	if len(r.inputs) == 0 {
+		return true
+	}
+	live := segment.From(*r.p.segments.Load(), r.inputs[0].Base)
 	return len(live) >= len(r.inputs) && slices.Equal(live[:len(r.inputs)], r.inputs)
 }
 
@@ -260,14 +273,16 @@ func (r *compactionRun) files() []manifest.CompactedFile {
 	return files
 }
 
-// swap replaces the inputs with the outputs in the list that readers use. The inputs are still the
-// first segments: appends only add to the end of the list, and removing a segment needs the
+// swap replaces the inputs with the outputs in the list that readers use. The inputs are still in
+// it: appends only add to the end of the list, and removing a segment needs the
 // maintenance lock, which the caller holds.
 func (r *compactionRun) swap() {
 	p := r.p
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	segments := slices.Concat(r.outputs, (*p.segments.Load())[len(r.inputs):])
+	live := *p.segments.Load()
+	first := slices.Index(live, r.inputs[0])
+	segments := slices.Concat(live[:first], r.outputs, live[first+len(r.inputs):])
 	p.segments.Store(&segments)
 }
 

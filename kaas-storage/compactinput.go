@@ -24,6 +24,7 @@ type compactionCandidate struct {
 	firstDirty int64 // the offset of the first dirty record
 	cleanBytes int64 // of the inputs that have only clean records
 	dirtyBytes int64 // of the other inputs
+	merges     bool  // every batch stays, and the inputs need not be a prefix; see logmerge.go
 }
 
 // compactable chooses the inputs of a compaction that would begin now: see findCompactable. A
@@ -165,9 +166,9 @@ func (r *compactionRun) survey(ctx context.Context) error {
 		if full || s.End.Load() <= r.firstDirty {
 			continue
 		}
-		err := r.batches(ctx, s, func(b batch.Batch) (err error) {
-			if b.LastOffset() >= r.firstDirty {
-				full, err = r.plan.Survey(b)
+		err := r.batches(ctx, s, func(placed segment.PlacedBatch) (err error) {
+			if placed.Batch.LastOffset() >= r.firstDirty {
+				full, err = r.plan.Survey(placed.Batch)
 			}
 			if full && err == nil {
 				return errMapFull
@@ -191,7 +192,7 @@ func (r *compactionRun) survey(ctx context.Context) error {
 // batch or an unexpected offset is a *CorruptionError. Only an input that was compacted before may
 // have gaps. In any other, a gap means lost records, and the output would hide that loss: they
 // would look like records that compaction has removed.
-func (r *compactionRun) batches(ctx context.Context, s *segment.Segment, visit func(b batch.Batch) error) error {
+func (r *compactionRun) batches(ctx context.Context, s *segment.Segment, visit func(segment.PlacedBatch) error) error {
 	defer s.Log.CloseUnused()
 	file, err := s.Log.Acquire()
 	if err != nil {
@@ -211,7 +212,7 @@ func (r *compactionRun) batches(ctx context.Context, s *segment.Segment, visit f
 			err = s.Corrupt(placed.Position, fmt.Sprintf("batch of offsets %d to %d instead of %d", b.BaseOffset(), b.LastOffset(), next))
 		default:
 			next = b.LastOffset() + 1
-			err = visit(b)
+			err = visit(placed)
 		}
 		return err == nil
 	})

@@ -70,7 +70,12 @@ func (r *compactionRun) filterInto(ctx context.Context, group []*segment.Segment
 	pieces := &pace.Writer{File: r.paced(ctx, file), Pieces: &r.p.volume.Bandwidth.WritePieces, Turn: r.p.volume.Bandwidth.Background(ctx, bandwidth.Compaction)}
 	out := segment.Writer{Segment: s, File: pieces, Space: r.p.volume, Essential: r.p.essential, IndexInterval: r.p.Config().IndexInterval}
 	for _, input := range group {
-		err := r.batches(ctx, input, func(b batch.Batch) error { return r.filterBatch(b, &out) })
+		err := r.batches(ctx, input, func(placed segment.PlacedBatch) error {
+			if r.merges {
+				return mergeBatch(input, placed, &out)
+			}
+			return r.filterBatch(placed.Batch, &out)
+		})
 		if err != nil {
 			return err
 		}

@@ -141,24 +141,33 @@ func (c Config) withCompaction() Config {
 	return c
 }
 
-// compactBeforeClose is the compaction in Close that WithCompaction describes. It returns at its
-// deadline even if a file call hangs.
+// compactBeforeClose is the compaction in Close that WithCompaction describes, or else the merge of
+// small segments. It returns at its deadline even if a file call hangs.
 func (l *Log) compactBeforeClose(ctx context.Context) {
 	p := l.partition
-	if !l.compacts || !p.Config().Compact || ctx.Err() != nil || p.engine.compactionInterval() < 0 || p.volume.Full() {
+	if ctx.Err() != nil || p.engine.compactionInterval() < 0 || p.volume.Full() {
+		return
+	}
+	var compact func(context.Context) error
+	switch {
+	case l.compacts && p.Config().Compact:
+		compact = l.compactIfDue
+	case len(findMergeable(*p.segments.Load(), p.Config())) > 0:
+		compact = l.mergeIfDue
+	default:
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, p.engine.options.IODeadline)
 	defer cancel()
-	err := vfs.BoundedCall{Go: p.spawn}.Run(ctx, func() error { return l.compactIfDue(ctx) })
+	err := vfs.BoundedCall{Go: p.spawn}.Run(ctx, func() error { return l.compactAfterCheckpoint(ctx, compact) })
 	if err != nil && p.Err() == nil {
 		p.logger().Warn().Err(err).Msg("log is closed without a compaction")
 	}
 }
 
-// compactIfDue checkpoints the log, compacts it if compactionDue says so, and waits until the
-// replaced files are removed.
-func (l *Log) compactIfDue(ctx context.Context) error {
+// compactAfterCheckpoint checkpoints the log, calls compact, and waits until the replaced files are
+// removed.
+func (l *Log) compactAfterCheckpoint(ctx context.Context, compact func(context.Context) error) error {
 	p := l.partition
 	// A Reader sees only the records below the recovery point. So the checkpoint comes first, in
 	// case ctx ends during the compaction and Close can write nothing more.
@@ -171,10 +180,7 @@ func (l *Log) compactIfDue(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if due, err := l.compactionDue(); !due || err != nil {
-		return err
-	}
-	if err := p.compactNow(ctx); err != nil {
+	if err := compact(ctx); err != nil {
 		return err
 	}
 	p.mu.Lock()
@@ -186,9 +192,9 @@ func (l *Log) compactIfDue(ctx context.Context) error {
 	return logdir.Await(ctx, removing) // the handover would stop the removal of the inputs
 }
 
-// compactionDue reports whether Close should compact: see WithCompaction. Dirty segments and bytes
-// are those that no compaction has seen yet.
-func (l *Log) compactionDue() (bool, error) {
+// compactIfDue compacts the log if WithCompaction says that Close does. Dirty segments and bytes are
+// those that no compaction has seen yet.
+func (l *Log) compactIfDue(ctx context.Context) error {
 	p := l.partition
 	candidate, worth, err := p.worthCompacting(p.now())
 	dirtySegments := 0
@@ -197,5 +203,9 @@ func (l *Log) compactionDue() (bool, error) {
 			dirtySegments++
 		}
 	}
-	return dirtySegments >= maxDirtySegments || (worth && candidate.dirtyBytes >= p.Config().SegmentBytes/2), err
+	due := dirtySegments >= maxDirtySegments || (worth && candidate.dirtyBytes >= p.Config().SegmentBytes/2)
+	if !due || err != nil {
+		return err
+	}
+	return p.compactNow(ctx)
 }

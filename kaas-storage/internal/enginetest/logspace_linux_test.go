@@ -57,3 +57,26 @@ func TestLogThatHasFilledItsDiskOpensAndTrims(t *testing.T) {
 		}
 	}
 }
+
+func TestRunsThatFillTheDiskLoseNothingToAMerge(t *testing.T) {
+	testtier.Change(t)
+	const capacity, size = 24 << 20, 200 << 10
+	for _, kind := range []string{"tmpfs", "ext4"} {
+		t.Run(kind, func(t *testing.T) {
+			ctx, disk := t.Context(), openLoop(t, loopfs.New(t, kind, capacity, 0))
+			var err error
+			var end int64
+			for err == nil {
+				log := openLog(t, disk)
+				err = appendOffset(ctx, log, size)
+				_, end = log.Bounds()
+				must.Succeed(t, log.Close(ctx))
+			}
+			expectError(t, err, storage.ErrStorageFull)
+			if merged := storedManifest(t, disk).Compacted; end*size < capacity*2/3 || len(merged) == 0 {
+				t.Errorf("the disk is full after %d bytes and %d merges", end*size, len(merged))
+			}
+			must.Succeed(t, checkOffsets(ctx, disk, 0, end))
+		})
+	}
+}

@@ -18,22 +18,27 @@ import (
 
 const (
 	producersField   = `,"producers":`
+	epochsField      = `,"leaderEpochs":`
 	unconfirmedField = `,"unconfirmed":true`
 	producerBytes    = 128 // the approximate size of an encoded producer with one batch
+	epochBytes       = 32  // the same for a leader epoch
 )
 
-// marshal returns the same bytes as json.Marshal. It lets encoding/json encode the manifest with an
-// empty list of producers, and then puts the real list in that place.
+// marshal returns the same bytes as json.Marshal. It lets encoding/json encode the manifest without
+// its leader epochs and producers, which are adjacent, and then puts the real lists in that place.
 func (m *Manifest) marshal() ([]byte, error) {
 	rest := *m
-	rest.Producers = m.Producers[:0]
+	rest.LeaderEpochs = LeaderEpochs{}
+	rest.Producers = []producers.Producer{}
 	body, err := json.Marshal(&rest)
-	if err != nil || len(m.Producers) == 0 {
-		return body, err
+	if err != nil {
+		return nil, err
 	}
-	before, after, _ := bytes.Cut(body, []byte(producersField+"[]"))
-	b := append(make([]byte, 0, len(body)+producerBytes*len(m.Producers)), before...)
-	return append(appendList(b, producersField, m.Producers, appendProducer), after...), nil
+	before, after, _ := bytes.Cut(body, []byte(epochsField+"[]"+producersField+"[]"))
+	b := append(make([]byte, 0, len(body)+epochBytes*len(m.LeaderEpochs)+producerBytes*len(m.Producers)), before...)
+	b = appendList(b, epochsField, m.LeaderEpochs, appendEpochStart)
+	b = appendList(b, producersField, m.Producers, appendProducer)
+	return append(b, after...), nil
 }
 
 // appendList appends prefix and a list of objects. appendItem writes an object from its opening
@@ -55,6 +60,11 @@ func appendList[T any](b []byte, prefix string, list []T, appendItem func([]byte
 
 func appendNumber[T int16 | int32 | uint32 | int64](b []byte, prefix string, n T) []byte {
 	return strconv.AppendInt(append(b, prefix...), int64(n), 10)
+}
+
+func appendEpochStart(b []byte, e *epochStart) []byte {
+	b = appendNumber(b, `{"epoch":`, int32(e.Epoch))
+	return appendNumber(b, `,"first":`, e.First)
 }
 
 func appendProducer(b []byte, p *producers.Producer) []byte {
@@ -94,8 +104,10 @@ func unmarshal(body []byte) (*Manifest, error) {
 	known := cutList(&rest, producersField, readProducer)
 	rows := cutList(&rest, `,"segments":`, readRow)
 	chain := cutList(&rest, `,"chain":`, readChainEntry)
+	epochs := cutList(&rest, epochsField, readEpochStart)
 	m := new(Manifest)
-	if json.Unmarshal(rest, m) == nil && putBack(&m.Producers, known) && putBack(&m.Segments, rows) && putBack(&m.Chain, chain) {
+	if json.Unmarshal(rest, m) == nil && putBack(&m.Producers, known) && putBack(&m.Segments, rows) &&
+		putBack(&m.Chain, chain) && putBack(&m.LeaderEpochs, epochs) {
 		return m, nil
 	}
 	m = new(Manifest)
@@ -178,6 +190,11 @@ func readRow(s *scanner, r *segment.Row) {
 		r.TimeSum = new(uint32)
 		readNumber(s, "", r.TimeSum)
 	}
+}
+
+func readEpochStart(s *scanner, e *epochStart) {
+	readNumber(s, `{"epoch":`, &e.Epoch)
+	readNumber(s, `,"first":`, &e.First)
 }
 
 func readChainEntry(s *scanner, c *ChainEntry) {

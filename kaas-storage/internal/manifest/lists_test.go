@@ -27,7 +27,7 @@ func randomManifest(seed int64) *Manifest {
 	r := rand.New(rand.NewSource(seed))
 	m := &Manifest{
 		Producers: randomList[producers.Producer](r), Segments: randomList[segment.Row](r), Chain: randomList[ChainEntry](r),
-		Modified: map[string]int64{producersField + "[]": 1},
+		LeaderEpochs: randomList[epochStart](r), Modified: map[string]int64{epochsField + "[]" + producersField + "[]": 1},
 	}
 	for i, p := range m.Producers {
 		m.Producers[i].Batches = p.Batches[:len(p.Batches)%3]
@@ -52,7 +52,7 @@ func TestListsMatchEncodingJSON(t *testing.T) {
 		}
 		checkUnmarshal(t, body)
 		if cutList(&body, producersField, readProducer) == nil || cutList(&body, `,"segments":`, readRow) == nil ||
-			cutList(&body, `,"chain":`, readChainEntry) == nil {
+			cutList(&body, `,"chain":`, readChainEntry) == nil || cutList(&body, epochsField, readEpochStart) == nil {
 			t.Fatalf("a list is left to encoding/json: %s", body)
 		}
 	}

@@ -210,8 +210,8 @@ func (m *Manifest) validateTransactions() error {
 }
 
 // PruneFiles forgets what the log no longer needs: the epochs, compacted files and rows that end at
-// or below the local start, the runs that end at or below the log start, and the oldest epochs if
-// compaction has replaced all of their files. It removes no file.
+// or below the local start, the runs that end at or below the log start, and the epochs of which
+// compaction has replaced all files. It removes no file.
 func (m *Manifest) PruneFiles() {
 	m.PruneRuns()
 	m.pruneCompacted()

@@ -105,23 +105,30 @@ func (m *Manifest) UntilCompacted(base, end int64) int64 {
 	return end
 }
 
-// mergeCompactedEpochs drops the oldest epochs of the chain while compaction has replaced all of
-// their files. Otherwise the chain of a compacted log would grow with every leadership.
+// mergeCompactedEpochs drops the epochs of the chain whose files have all been replaced, except the
+// last one. Otherwise the chain of a compacted log would grow with every leadership.
 //
 // The next entry is extended down over the dropped offsets, because validateChain, in this release
 // and in earlier ones, refuses a chain with a gap. No file of its epoch is expected for those
 // offsets, since compacted files cover them.
 func (m *Manifest) mergeCompactedEpochs() {
-	replaced := m.FirstLocal() // compacted files cover all local offsets below this one
-	for _, c := range m.Compacted {
-		if c.Base <= replaced { // a repair's files need not be adjacent
-			replaced = c.End
+	files := m.Compacted
+	replaced := m.FirstLocal() // compacted files cover the entry's local offsets below this one
+	kept := m.Chain[:0]
+	for i := range m.Chain {
+		entry := m.Chain[i]
+		replaced = max(replaced, entry.First)
+		for len(files) > 0 && files[0].Base <= replaced { // the files need not be adjacent
+			replaced = max(replaced, files[0].End)
+			files = files[1:]
 		}
+		if entry.End <= replaced && i+1 < len(m.Chain) {
+			m.Chain[i+1].First = entry.First
+			continue
+		}
+		kept = append(kept, entry)
 	}
-	for len(m.Chain) > 1 && m.Chain[0].End <= replaced {
-		m.Chain[1].First = m.Chain[0].First
-		m.Chain = m.Chain[1:]
-	}
+	m.Chain = kept
 }
 
 // ClosedEpoch returns an epoch's entry in the chain.
