@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"runtime"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
@@ -42,7 +43,7 @@ func (p *Partition) OffsetForTimestamp(ctx context.Context, ms, limit int64) (Ti
 		if found, err := p.tier.reader.firstSince(ctx, v, ms, limit); err != nil || found.Offset >= 0 {
 			return found, err
 		}
-		return p.lookUp(ctx, func() (TimestampOffset, error) { return p.firstSince(ctx, ms, limit) })
+		return p.searchLocal(ctx, ms, limit)
 	})
 }
 
@@ -61,6 +62,7 @@ func (p *Partition) lookUp(ctx context.Context, search func() (TimestampOffset, 
 	var found TimestampOffset
 	err = p.engine.blocking(ctx, p.volume, func() error {
 		defer leave()
+		growStack()
 		return p.unlessReplaced(func() (err error) {
 			found, err = search()
 			return err
@@ -70,6 +72,15 @@ func (p *Partition) lookUp(ctx context.Context, search func() (TimestampOffset, 
 		return noRecord, err
 	}
 	return found, nil
+}
+
+// growStack gives a new goroutine the 16 KiB of stack that a search needs. Otherwise the runtime
+// doubles the stack three times in the search, and copying its many frames takes a third of the time.
+//
+//go:noinline
+func growStack() {
+	var frame [10 << 10]byte
+	runtime.KeepAlive(&frame)
 }
 
 // MaxTimestampOffset returns the first record that has the largest timestamp of those from the log
@@ -92,7 +103,7 @@ func (p *Partition) MaxTimestampOffset(ctx context.Context, limit int64) (Timest
 	return p.OffsetForTimestamp(ctx, newest.Timestamp, limit)
 }
 
-// firstSince is OffsetForTimestamp for the local segments. Here and in the functions below, ms is
+// firstSince is searchLocal by reading the files. Here and in the functions below, ms is
 // the timestamp to find, and limit is the offset at which the search ends.
 func (p *Partition) firstSince(ctx context.Context, ms, limit int64) (TimestampOffset, error) {
 	segments := segment.From(*p.segments.Load(), p.logStart.Load())
@@ -129,7 +140,9 @@ func (p *Partition) searchSegment(ctx context.Context, s *segment.Segment, ms, l
 	defer s.Log.Release()
 	start := p.logStart.Load()
 	if s.Small() {
-		file = s.InMemory(file)
+		buffer := takeReadBuffer()
+		defer buffer.release()
+		file = s.InMemory(file, buffer[:])
 		if found, err := p.searchFrom(ctx, s, file, start, ms, limit); logdir.AsDamage(err) == nil {
 			return found, err
 		}
@@ -178,11 +191,14 @@ func (p *Partition) searchBatch(ctx context.Context, s *segment.Segment, file vf
 		return noRecord, err
 	}
 	defer leave()
-	buf := make([]byte, size)
-	if _, err := file.ReadAt(buf, position); err != nil && !errors.Is(err, io.EOF) {
+	buffer := takeReadBuffer()
+	defer buffer.release()
+	data := buffer.sized(size)
+	n, err := file.ReadAt(data, position)
+	if err != nil && !errors.Is(err, io.EOF) {
 		return noRecord, s.WrapError("read log", err)
 	}
-	b, _, err := batch.Next(buf)
+	b, _, err := batch.Next(data[:n])
 	if err != nil {
 		return noRecord, s.WrapError("read log", err)
 	}

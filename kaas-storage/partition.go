@@ -50,6 +50,7 @@ type Partition struct {
 	snapshots    pendingSnapshots            // the snapshots that have yet to link the files
 	damage       damagedFiles                // the damage that has been found
 	uncompacted  atomic.Pointer[uncompacted] // see CompactionError
+	lastSearch   atomic.Pointer[lastSearch]  // nil until a search by time has found a record
 	repaired     *Repair                     // see Repaired
 
 	// Readers use these without a lock.

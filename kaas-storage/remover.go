@@ -49,6 +49,10 @@ func (p *Partition) DeleteRecords(ctx context.Context, offset int64) (int64, err
 	if offset < 0 || offset > high {
 		return 0, fmt.Errorf("offset %d is not in [0, %d]: %w", offset, high, ErrOffsetOutOfRange)
 	}
+	// A log start is durable and checked before it is published, so this case needs no lock.
+	if start := p.logStart.Load(); offset <= start && ctx.Err() == nil && p.leading() == nil {
+		return start, nil
+	}
 	start := int64(0)
 	err := p.checkpointer.maintain(ctx, func() (err error) {
 		start, err = p.remover.advanceLogStart(ctx, offset, byRequest)
@@ -124,7 +128,7 @@ func (r *remover) advanceLogStart(ctx context.Context, offset int64, rule deleti
 	var err error
 	state, suspended := r.p.checkpointer.recoveredState(offset)
 	if suspended == nil {
-		err = r.p.checkpointer.checkpoint(ctx, change)
+		err = r.p.checkpointer.store(ctx, change)
 	} else {
 		// The recovery point of a suspended partition cannot move, so the log start stops there.
 		start = min(offset, state.end)

@@ -24,6 +24,8 @@ type appendLog interface {
 	get(ctx context.Context, offset int64) ([]byte, error)
 	// scan reads all records in the fastest way, and returns the bytes of their values.
 	scan(ctx context.Context) (int, error)
+	// trim removes the records below an offset.
+	trim(ctx context.Context, offset int64) error
 	close(ctx context.Context) error
 }
 
@@ -67,6 +69,8 @@ func (l kaasLog) scan(ctx context.Context) (bytes int, _ error) {
 	return bytes, nil
 }
 
+func (l kaasLog) trim(ctx context.Context, offset int64) error { return l.log.Trim(ctx, offset) }
+
 func (l kaasLog) close(ctx context.Context) error {
 	return errors.Join(l.log.Close(ctx), l.disk.Close())
 }
@@ -108,6 +112,10 @@ func (l *raftLog) get(_ context.Context, offset int64) ([]byte, error) {
 
 func (l *raftLog) scan(ctx context.Context) (int, error) { return getEach(ctx, l, l.last) }
 
+func (l *raftLog) trim(_ context.Context, offset int64) error {
+	return l.log.DeleteRange(1, uint64(offset))
+}
+
 func (l *raftLog) close(context.Context) error { return errors.Join(l.log.Close(), l.meta.Close()) }
 
 type tidwallLog struct {
@@ -138,6 +146,10 @@ func (l *tidwallLog) add(_ context.Context, value []byte, count int) error {
 
 func (l *tidwallLog) get(_ context.Context, offset int64) ([]byte, error) {
 	return l.log.Read(uint64(offset) + 1)
+}
+
+func (l *tidwallLog) trim(_ context.Context, offset int64) error {
+	return l.log.TruncateFront(uint64(offset) + 1)
 }
 
 func (l *tidwallLog) scan(ctx context.Context) (int, error) { return getEach(ctx, l, l.last) }

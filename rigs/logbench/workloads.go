@@ -19,6 +19,7 @@ type workload struct {
 	name           string
 	cpu            bool // it is compared by CPU time, not by elapsed time
 	batches, batch int  // the appends that fill the log beforehand, and the records of each
+	runs           int  // how often the log is opened again for an append beforehand
 	callers        int
 	cancelable     bool
 	operation      func(*trial, context.Context) error
@@ -32,8 +33,11 @@ func workloads() []workload {
 		{name: "read 100,000 records in order, CPU", cpu: true, batches: 100, batch: 1000, operation: (*trial).scan},
 		{name: "point read, CPU", cpu: true, batches: 1000, batch: 1, operation: (*trial).get},
 		{name: "point read with a context that can end, CPU", cpu: true, batches: 1000, batch: 1, cancelable: true, operation: (*trial).get},
+		{name: "point read in an append of 100 records, CPU", cpu: true, batches: 100, batch: 100, operation: (*trial).get},
 		{name: "point read in an append of 1,000 records, CPU", cpu: true, batches: 100, batch: 1000, operation: (*trial).get},
 		{name: "open 100,000 records, append and close", batches: 100, batch: 1000, operation: (*trial).reopen},
+		{name: "open after 300 such runs, append and close", runs: 300, operation: (*trial).reopen},
+		{name: "trim one of 100,000 records, CPU", cpu: true, batches: 100, batch: 1000, operation: (*trial).trimOne},
 	}
 }
 
@@ -43,6 +47,7 @@ type trial struct {
 	dir     string
 	log     appendLog
 	records int
+	start   int64
 	value   []byte
 	random  *rand.Rand
 }
@@ -61,6 +66,11 @@ func (w workload) run(ctx context.Context, open opener, parent string, m meter) 
 	}
 	for range w.batches {
 		if err := t.log.add(ctx, t.value, w.batch); err != nil {
+			return 0, err
+		}
+	}
+	for range w.runs {
+		if err := t.reopen(ctx); err != nil {
 			return 0, err
 		}
 	}
@@ -85,6 +95,11 @@ func (t *trial) scan(ctx context.Context) error {
 func (t *trial) get(ctx context.Context) error {
 	value, err := t.log.get(ctx, t.random.Int64N(int64(t.records)))
 	return expectBytes(len(value), recordSize, err)
+}
+
+func (t *trial) trimOne(ctx context.Context) error {
+	t.start++
+	return t.log.trim(ctx, t.start)
 }
 
 func (t *trial) reopen(ctx context.Context) (err error) {

@@ -113,7 +113,7 @@ func TestLookupDecodesOneBatchWhateverTheHeadersSay(t *testing.T) {
 	if newest != want {
 		t.Errorf("the largest is %+v, want %+v", newest, want)
 	}
-	if decodes := decodeCounters.Snapshot()[batch.SiteTimestampLookup].Decoded; decodes != 2 {
+	if decodes := decodeCounters.Snapshot()[batch.SiteTimestampLookup].Decoded; decodes != 1 { // the second has the same answer
 		t.Errorf("%d batches were decoded for two questions", decodes)
 	}
 	if found := lookUp(t, p, 75); found.Offset != 3 || found.Timestamp != 80 {

@@ -29,9 +29,9 @@ func (h *File) Prefetch(position, size int64) {
 func (s *Segment) Small() bool { return s.Committed.Load() <= smallBytes }
 
 // InMemory reads a small log with one call, and returns a file that serves those bytes without
-// another.
-func (s *Segment) InMemory(file vfs.File) vfs.File {
-	data := make([]byte, min(s.Committed.Load(), smallBytes))
+// another. They are in buffer.
+func (s *Segment) InMemory(file vfs.File, buffer []byte) vfs.File {
+	data := buffer[:min(s.Committed.Load(), int64(len(buffer)))]
 	n, _ := file.ReadAt(data, 0) // a read of the rest repeats the error
 	return bufferedFile{file, bytes.NewReader(data[:n])}
 }
