@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
+	"github.com/kaas-rs/kaas/kaas-storage/logtool"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -104,7 +105,7 @@ func (d *directory) examine(disk vfs.FS, root string) error {
 	case slices.ContainsFunc(entries, marksRoot):
 		// A cluster directory has claims, as a partition has, and a topic may have the name of any file.
 	case names.Highest != storage.NoEpoch:
-		v, err := verifyPartition(dir, absolute)
+		v, err := verifyPartition(logtool.ReadOnce(dir), absolute)
 		v.Path = filepath.Join(root, d.at)
 		d.verdict = &v
 		return err
