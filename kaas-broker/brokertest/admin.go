@@ -11,12 +11,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 const (
 	// timeout bounds each call that waits for brokers. It is generous, for loaded CI machines.
-	timeout      = 2 * time.Minute
-	pollInterval = 20 * time.Millisecond
+	timeout = 2 * time.Minute
+	// The wait between two attempts doubles, because most take only a few milliseconds to succeed.
+	firstPollInterval = time.Millisecond
+	maxPollInterval   = 20 * time.Millisecond
 	// adminClientID marks this package's own requests, which Intercept leaves alone.
 	adminClientID = "kaas-brokertest"
 )
@@ -32,6 +35,7 @@ func await(t reporter, what string, attempt func(context.Context) error) {
 	// Not the test's context, which has ended when cleanup functions run.
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
+	backoff := retry.Backoff{Initial: firstPollInterval, Max: maxPollInterval}
 	for {
 		err := attempt(ctx)
 		if err == nil {
@@ -43,7 +47,7 @@ func await(t reporter, what string, attempt func(context.Context) error) {
 		select {
 		case <-ctx.Done():
 			t.Fatalf("%s: not done after %v: %v", what, timeout, err)
-		case <-time.After(pollInterval):
+		case <-time.After(backoff.Next()):
 		}
 	}
 }
