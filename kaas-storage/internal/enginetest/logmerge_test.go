@@ -149,14 +149,34 @@ func TestMergedSegmentsKeepTheirLimits(t *testing.T) {
 }
 
 func TestCompactionAfterAMergeSeesItsKeys(t *testing.T) {
-	inBubble(t, "one key", func(t *testing.T) {
+	inBubble(t, "a key that only the merged segment has", func(t *testing.T) {
 		disk := vfs.NewMem(0)
-		runOften(t, disk, runsBeforeMerge+2, 0)
+		runOften(t, disk, 2, 0)
+		runOften(t, disk, runsBeforeMerge, 1)
 		log := openLog(t, disk, storage.WithCompaction())
 		defer log.Close(t.Context())
 		must.Succeed(t, errorOf(log.Get(t.Context(), 0)))
 		must.Succeed(t, log.Partition().Compact(t.Context()))
 		expectError(t, errorOf(log.Get(t.Context(), 0)), storage.ErrNoRecord)
+	})
+}
+
+func TestMergeKeepsAbortedTransactions(t *testing.T) {
+	inBubble(t, "one in each run", func(t *testing.T) {
+		const runs = 3 * runsBeforeMerge
+		disk := vfs.NewMem(0)
+		for id := range int64(runs) {
+			log := openLog(t, disk)
+			sendTransactional(t, log.Partition(), id, 0)
+			must.Succeed(t, sendMarker(t, log.Partition(), id, false, id+1).WaitDurable(t.Context()))
+			must.Succeed(t, log.Close(t.Context()))
+		}
+		log := openLog(t, disk)
+		defer log.Close(t.Context())
+		aborted, err := log.Partition().AbortedIn(log.Bounds())
+		if merged := storedManifest(t, disk).Compacted; err != nil || len(aborted) != runs || len(merged) != 1 {
+			t.Errorf("%d aborted transactions and %d merged segments: %v", len(aborted), len(merged), err)
+		}
 	})
 }
 

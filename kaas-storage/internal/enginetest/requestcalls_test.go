@@ -18,6 +18,7 @@ func TestCallsOfADeletion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newJournalBroker(t, newJournalServer(), "a", storage.Options{})
 		p := b.take("p0")
+		synctest.Wait() // the removal of garbage closes the directory
 		appendDurable(t, p, records(t, "r", 5, 1))
 		synctest.Wait()
 		deleteBelow := func(offset, want int64) string {
@@ -28,7 +29,7 @@ func TestCallsOfADeletion(t *testing.T) {
 			})
 		}
 		expectCalls(t, "with a tail", deleteBelow(1, 1),
-			"1 rename, 2 create, 1 list, 2 sync directory, 1 check, 1 open parent, 2 write, 2 sync, 2 close")
+			"1 rename, 2 create, 1 list, 2 sync directory, 1 check, 2 write, 2 sync, 2 close")
 		expectCalls(t, "without a tail", deleteBelow(2, 2), "1 rename, 1 create, 1 sync directory, 1 check, 1 write, 1 sync, 1 close")
 		expectCalls(t, "without an effect", deleteBelow(1, 2), "")
 		p.Abandon()
@@ -40,6 +41,7 @@ func TestCallsOfASearchByTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newJournalBroker(t, newJournalServer(), "a", storage.Options{})
 		p := b.take("p0")
+		synctest.Wait() // the removal of garbage closes the directory
 		appendDurable(t, p, stamped(t, 50, 60))
 		appendDurable(t, p, stamped(t, 70, 80))
 		synctest.Wait()
@@ -93,6 +95,7 @@ func TestCallsOfAVerification(t *testing.T) {
 			server := fileserver.New(fileserver.Policy{OldPage: func() bool { return false }}) // has a vfs.Cache
 			b := newJournalBroker(t, server, "a", storage.Options{})
 			p := b.take("p0")
+		synctest.Wait() // the removal of garbage closes the directory
 			appendDurable(t, p, records(t, strings.Repeat("x", c.valueBytes), 1, 1))
 			must.Succeed(t, p.Handover(t.Context()))
 			advance(time.Minute)
