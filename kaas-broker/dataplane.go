@@ -13,7 +13,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/offsetecho"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/protection"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/observe"
+	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
@@ -25,6 +27,9 @@ func (b *Broker) openDataPlane(context.Context) error {
 	b.partitions = ownership.New(b.ownershipOptions())
 	b.producerIDs = producerids.New(b.stores)
 	b.policies.Follow(b.producerIDs.Announce)
+	b.policies.Follow(func(p *policy.Policy) {
+		b.engine.SetRemoteDeleteDelay(protection.RemoteDeleteDelay.Longest(b.config, p))
+	})
 	b.groups = coordinator.New(b.coordinatorOptions())
 	b.memory.Track(limits.Coordinator, b.groups.MemoryBytes)
 	b.followAssignedMemory()
@@ -81,13 +86,14 @@ func (b *Broker) coordinatorOptions() coordinator.Options {
 			CommitTimeout: c.OffsetCommitTimeout,
 			MaxMetadata:   cmp.Or(max(c.MaxOffsetMetadata, 0), -1), // the coordinator's 0 is its default
 		},
-		Transactions:   transactionOptions(b.config.Transactions),
-		Features:       allFeatures,
-		ProducerIDs:    b.producerIDs,
-		Memory:         b.memory.coordinatorLimits,
-		SlotChanged:    b.changes.Notify,
-		Logger:         b.log,
-		DecodeCounters: b.decodeCounters,
+		ClusterRetention: func() time.Duration { return protection.OffsetRetention.Longest(b.config, b.policies.Current()) },
+		Transactions:     transactionOptions(b.config.Transactions),
+		Features:         allFeatures,
+		ProducerIDs:      b.producerIDs,
+		Memory:           b.memory.coordinatorLimits,
+		SlotChanged:      b.changes.Notify,
+		Logger:           b.log,
+		DecodeCounters:   b.decodeCounters,
 		// A machine with a wrong clock would expire offsets that are seconds old, in groups that it
 		// has just taken over, or make its own offsets look old to other brokers.
 		Clock: clock.New(func() time.Time { return volume.Earlier(b.options.now()) }),

@@ -21,7 +21,11 @@ func (c *Coordinator) sweep() {
 		if c.options.SoftDeleted != nil {
 			softDeleted = c.options.SoftDeleted()
 		}
-		err := led.sweep(now, c.options.Offsets.Retention, softDeleted)
+		retention := c.options.Offsets.Retention
+		if c.options.ClusterRetention != nil {
+			retention = max(retention, c.options.ClusterRetention())
+		}
+		err := led.sweep(now, retention, softDeleted)
 		if err != nil && !isGone(err) {
 			c.log.Warn().Err(err).Msg("expired offsets could not be removed")
 		}

@@ -43,16 +43,19 @@ type Options struct {
 	TopicGone func(ctx context.Context, id uuid.UUID) (bool, error)
 	// SoftDeleted returns the ids of the deleted topics that can still return. Their offsets do not
 	// expire. nil: there are none.
-	SoftDeleted    func() map[uuid.UUID]bool
-	Groups         group.Config
-	Consumers      consumer.Config // for groups of the consumer protocol, see Features
-	Shares         share.Config    // for share groups, which get their topics from Consumers.Topics
-	Streams        streams.Config  // for streams groups, likewise
-	Offsets        OffsetConfig
-	Echo           OffsetEcho // gets the changes of committed offsets; may be nil
-	Logger         zerolog.Logger
-	DecodeCounters *batch.DecodeCounters
-	Clock          *clock.Clock // measures the age of offsets, ids and markers; nil: a new clock
+	SoftDeleted func() map[uuid.UUID]bool
+	// ClusterRetention returns a retention of offsets that replaces Offsets.Retention while it is longer,
+	// such as that of another process which may lead the slots. It may be nil.
+	ClusterRetention func() time.Duration
+	Groups           group.Config
+	Consumers        consumer.Config // for groups of the consumer protocol, see Features
+	Shares           share.Config    // for share groups, which get their topics from Consumers.Topics
+	Streams          streams.Config  // for streams groups, likewise
+	Offsets          OffsetConfig
+	Echo             OffsetEcho // gets the changes of committed offsets; may be nil
+	Logger           zerolog.Logger
+	DecodeCounters   *batch.DecodeCounters
+	Clock            *clock.Clock // measures the age of offsets, ids and markers; nil: a new clock
 	// Stamp returns the timestamp that is stored with them. A late one keeps them longer, and an
 	// early one makes the slot's next leader expire them sooner. nil: Clock.Wall.
 	Stamp func() time.Time

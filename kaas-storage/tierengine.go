@@ -93,6 +93,7 @@ type remoteTier struct {
 	// that, or the broker's requests would queue behind all copiers. No token is held during I/O.
 	hashing chan struct{}
 	pinned  atomic.Int64 // bytes of blocks that readers still use, and that cannot be evicted
+	delay   atomic.Int64 // see deleteDelay
 
 	// NewEngine sets share and rate through SetRemoteLimits.
 	mu     sync.Mutex
@@ -115,6 +116,7 @@ func newRemoteTier(o RemoteOptions, m *remoteMetrics) *remoteTier {
 		metadataPermits: semaphore.NewWeighted(metadataLoads),
 		hashing:         make(chan struct{}, max(runtime.GOMAXPROCS(0)/2, 1)),
 	}
+	r.delay.Store(int64(o.DeleteDelay))
 	if o.Store != nil {
 		r.store = &watchedStore{store: o.Store, metrics: m}
 	}
@@ -129,6 +131,11 @@ func (e *Engine) SetRemoteLimits(copiers int, bytesPerSecond int64) {
 	r.share = copierShares / int64(cmp.Or(max(copiers, 0), defaultCopiers))
 	r.rate = float64(bytesPerSecond)
 }
+
+// SetRemoteDeleteDelay changes RemoteOptions.DeleteDelay at run time.
+func (e *Engine) SetRemoteDeleteDelay(delay time.Duration) { e.remote.delay.Store(int64(delay)) }
+
+func (r *remoteTier) deleteDelay() time.Duration { return time.Duration(r.delay.Load()) }
 
 // RemoteStore returns RemoteOptions.Store with the engine's timeouts, retries and metrics, or nil.
 func (e *Engine) RemoteStore() remote.Store {

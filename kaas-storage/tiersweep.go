@@ -208,7 +208,7 @@ func (w *sweeper) deleteObjects(ctx context.Context, keys []string) error {
 
 // delayedStart is the log start of RemoteOptions.DeleteDelay ago, or an earlier one.
 func (t *tiering) delayedStart(v manifest.TierView) int64 {
-	return v.DelayedStart(t.p.engine.remote.options.DeleteDelay, t.p.now())
+	return v.DelayedStart(t.p.engine.remote.deleteDelay(), t.p.now())
 }
 
 // spares reports whether an object has a record that was deleted within the delay. A backup of the
@@ -226,7 +226,7 @@ func (t *tiering) spares(v manifest.TierView, k manifest.RemoteKey) bool {
 func (t *tiering) recordLogStart(m *manifest.Manifest) {
 	if v := m.Tiers(); v.InUse {
 		e := t.p.engine
-		v.RecordLogStart(e.remote.options.DeleteDelay, t.p.now(), t.p.volume.Later(e.options.Clock.Now()))
+		v.RecordLogStart(e.remote.deleteDelay(), t.p.now(), t.p.volume.Later(e.options.Clock.Now()))
 		m.SetTiers(v)
 	}
 }
@@ -235,7 +235,7 @@ func (t *tiering) recordLogStart(m *manifest.Manifest) {
 // the log start, as after a repair or a change of DeleteDelay, so that recordLogStart adds it. An
 // idle partition would otherwise keep its objects forever.
 func (t *tiering) startDelay(ctx context.Context) (more bool, err error) {
-	if v := t.current(); !v.InUse || v.LogStartRecorded() || t.p.engine.remote.options.DeleteDelay <= 0 {
+	if v := t.current(); !v.InUse || v.LogStartRecorded() || t.p.engine.remote.deleteDelay() <= 0 {
 		return false, nil
 	}
 	return false, t.changeTiers(ctx, func(*manifest.TierView) bool { return true })

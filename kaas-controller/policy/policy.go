@@ -25,8 +25,8 @@ type Policy struct {
 	// Settings are the dynamic broker settings, by node id or AllBrokers, and then by Kafka's
 	// names.
 	Settings map[string]map[string]string `json:"settings,omitempty"`
-	// CleanupDefaults are the values that the registered brokers may have for the defaults of retention and
-	// compaction, by Kafka's names. A missing key has only Kafka's default. The map is replaced as a whole.
+	// CleanupDefaults are the values that the registered brokers may have for the settings that decide how long
+	// data stays, by broker key. A missing key has only Kafka's default. The map is replaced as a whole.
 	// v0.0.10 drops it.
 	CleanupDefaults map[string][]string `json:"cleanupDefaults,omitempty"`
 	// Subscriptions are the client metrics subscriptions, by name (KIP-714).

@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 	"reflect"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
@@ -61,4 +62,9 @@ func (t *Term) storeCleanupDefaults(ctx context.Context, brokers []assignment.Br
 		}
 	}
 	return agreed && reflect.DeepEqual(stored.Update(own, answers, true), stored.Update(own, nil, true))
+}
+
+// longest follows the record, so a shorter period applies as soon as all brokers have it.
+func (t *Term) longest(period protection.Period) func() time.Duration {
+	return func() time.Duration { return period.Longest(t.Config, t.policies.Current()) }
 }

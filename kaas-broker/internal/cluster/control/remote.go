@@ -7,6 +7,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/protection"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -36,7 +37,7 @@ func (t *Term) purgeDelay() metastore.PurgeDelay {
 	}
 	volume := t.Stores.Slots.Volume
 	return metastore.PurgeDelay{
-		Duration: t.Config.RemoteStorage.DeleteDelay, Earlier: volume.Earlier, Later: volume.Later,
+		Duration: t.longest(protection.RemoteDeleteDelay), Earlier: volume.Earlier, Later: volume.Later,
 		HasObjects: func(ctx context.Context, topic string, id uuid.UUID) (bool, error) {
 			return t.RemoteOwner.HasObjects(ctx, t.remotePrefix(topic, id))
 		},

@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/journals"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/protection"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
@@ -106,7 +107,7 @@ func (t *Term) storeOptions() metastore.Options {
 		Abandon:        t.DataPlane.CloseTopic,
 		Returns:        returns{t},
 		HasMirror:      t.hasMirror,
-		SoftDelete:     t.Config.Topics.SoftDelete,
+		SoftDelete:     t.longest(protection.SoftDeletion),
 		Purge:          t.purgeRemote,
 		ClearedAge:     t.Config.Storage.LeftoverRetention,
 		PurgeDelay:     t.purgeDelay(),

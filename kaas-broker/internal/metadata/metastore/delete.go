@@ -19,7 +19,11 @@ import (
 // All deletions are one write of the assignment. The topic records the request, so any controller
 // finishes the deletion, and an id in the state "deleting" never comes back.
 func (s *Store) DeleteTopics(ctx context.Context, ids []uuid.UUID) []error {
-	return s.deleteTopics(ctx, ids, func(row *assignment.Topic) time.Duration { return max(s.options.SoftDelete, row.Guard.KeepFor) })
+	var softDelete time.Duration
+	if s.options.SoftDelete != nil {
+		softDelete = s.options.SoftDelete()
+	}
+	return s.deleteTopics(ctx, ids, func(row *assignment.Topic) time.Duration { return max(softDelete, row.Guard.KeepFor) })
 }
 
 // CheckDeletion returns the error that DeleteTopics would have for a topic.

@@ -17,13 +17,21 @@ const firstPurgeBackoff, lastPurgeBackoff = time.Minute, time.Hour
 // PurgeDelay keeps the objects of a deleted topic, because backups may refer to them. The row stays
 // as long, without its name or files.
 type PurgeDelay struct {
-	// Duration counts from the removal of the directories. If it is 0, the other fields are not used.
-	Duration time.Duration
+	// Duration counts from the removal of the directories. If it is nil or returns 0, the other fields
+	// are not used.
+	Duration func() time.Duration
 	// HasObjects lists the store.
 	HasObjects func(ctx context.Context, topic string, id uuid.UUID) (bool, error)
 	// Earlier and Later compare a time with a volume's clock, so that one wrong clock cannot shorten
 	// the delay.
 	Earlier, Later func(time.Time) time.Time
+}
+
+func (d PurgeDelay) current() time.Duration {
+	if d.Duration == nil {
+		return 0
+	}
+	return d.Duration()
 }
 
 // purges are the calls of Options.Purge. They have a goroutine of their own, so that an outage of
@@ -36,7 +44,7 @@ type purges struct {
 
 // clearedAt is the value for Topic.Cleared, from which the delay counts.
 func (s *Store) clearedAt() time.Time {
-	if delay := s.options.PurgeDelay; delay.Duration > 0 {
+	if delay := s.options.PurgeDelay; delay.current() > 0 {
 		return delay.Later(time.Now())
 	}
 	return time.Now()
@@ -54,10 +62,11 @@ func (s *Store) untilPurge(t *assignment.Topic, now time.Time) time.Duration {
 
 func (s *Store) delayLeft(t *assignment.Topic) time.Duration {
 	delay := s.options.PurgeDelay
-	if delay.Duration <= 0 {
+	duration := delay.current()
+	if duration <= 0 {
 		return 0
 	}
-	return t.Cleared.Add(delay.Duration).Sub(delay.Earlier(time.Now()))
+	return t.Cleared.Add(duration).Sub(delay.Earlier(time.Now()))
 }
 
 // ensurePurged reports whether a topic's objects are gone, and otherwise has them deleted.

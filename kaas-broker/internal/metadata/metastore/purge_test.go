@@ -80,7 +80,7 @@ func TestPurgeDelay(t *testing.T) {
 						return nil
 					}
 					o.PurgeDelay = metastore.PurgeDelay{
-						Duration: delay,
+						Duration: func() time.Duration { return delay },
 						Earlier:  func(now time.Time) time.Time { return now.Add(-c.ahead) },
 						Later:    func(now time.Time) time.Time { return now.Add(c.behind) },
 						HasObjects: func(_ context.Context, topic string, _ uuid.UUID) (bool, error) {

@@ -36,7 +36,7 @@ func TestRepeatedRestoreSucceeds(t *testing.T) {
 }
 
 func TestRepeatedSoftDeletionKeepsTheTopic(t *testing.T) {
-	files, soft := vfs.NewMem(64<<20), func(o *metastore.Options) { o.SoftDelete = time.Hour }
+	files, soft := vfs.NewMem(64<<20), func(o *metastore.Options) { o.SoftDelete = func() time.Duration { return time.Hour } }
 	first := start(t, files, soft)
 	made, err := first.create("orders", 1, nil)
 	must.Succeed(t, err)
@@ -61,7 +61,7 @@ func TestRepeatedSoftDeletionKeepsTheTopic(t *testing.T) {
 func TestRestoreFencesANamesakeThatCameAndWentMeanwhile(t *testing.T) {
 	var meanwhile atomic.Pointer[func()]
 	p := start(t, vfs.NewMem(64<<20), func(o *metastore.Options) {
-		o.SoftDelete = time.Hour
+		o.SoftDelete = func() time.Duration { return time.Hour }
 		o.Abandon = func(context.Context, uuid.UUID) error {
 			if interrupt := meanwhile.Swap(nil); interrupt != nil {
 				(*interrupt)()

@@ -72,8 +72,8 @@ type Options struct {
 	// KeptSettings returns the overrides of before that a declaration does not remove by omitting them.
 	// nil: there are none.
 	KeptSettings func(before, after map[string]string) map[string]string
-	// SoftDelete is how long a topic can be restored after DeleteTopics.
-	SoftDelete time.Duration
+	// SoftDelete is how long a topic can be restored after DeleteTopics. nil means not at all.
+	SoftDelete func() time.Duration
 	// EnforceGuards enables the guards of topics. Without a declarer they could never be lifted.
 	EnforceGuards bool
 	// HasMirror reports whether the policy has a mirror. It must not block. nil if there are none.

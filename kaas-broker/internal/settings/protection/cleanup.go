@@ -2,7 +2,7 @@ package protection
 
 // A stopped broker cannot say which defaults of cleanup it has, so the policy remembers them
 // (policy.Policy.CleanupDefaults). Otherwise a broker with a shorter retention than the others would
-// delete records as soon as it runs alone.
+// delete records as soon as it runs alone. The record also has each Period.
 //
 //   - The record has each value that a running broker has. A key that it lacks has Kafka's default.
 //   - A value leaves the record only when every registered broker has answered without it.
@@ -10,6 +10,7 @@ package protection
 
 import (
 	"slices"
+	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
@@ -21,15 +22,24 @@ import (
 // CleanupDefaults are the distinct values that brokers have, sorted, by broker key.
 type CleanupDefaults map[string][]string
 
-func (d CleanupDefaults) valuesOf(key topicconfig.Key) []string {
-	if values, found := d[key.Broker]; found {
+func (d CleanupDefaults) valuesOf(name string) []string {
+	if values, found := d[name]; found {
 		return values
 	}
-	return []string{kafkaDefault(key)}
+	return []string{builtIn()[name].Effective}
 }
 
-func kafkaDefault(key topicconfig.Key) string {
-	return topicconfig.Defaults(config.Values{})[key.Broker]
+// builtIn returns the settings of a broker that sets nothing.
+var builtIn = sync.OnceValue(func() map[string]brokerconfig.SharedValue { return brokerconfig.Shared(config.Values{}) })
+
+func recordedKeys() (names []string) {
+	for _, key := range topicconfig.CleanupKeys() {
+		names = append(names, key.Broker)
+	}
+	for _, period := range Periods() {
+		names = append(names, string(period))
+	}
+	return names
 }
 
 // Update returns the record after other brokers have answered with their settings. complete says that
@@ -37,21 +47,21 @@ func kafkaDefault(key topicconfig.Key) string {
 func (d CleanupDefaults) Update(own config.Values, others []map[string]brokerconfig.SharedValue, complete bool) CleanupDefaults {
 	answers := append(slices.Clone(others), brokerconfig.Shared(own))
 	next := CleanupDefaults{}
-	for _, key := range topicconfig.CleanupKeys() {
+	for _, name := range recordedKeys() {
 		var values []string
-		hidden := isDynamic(own, key.Broker)
+		hidden := isDynamic(own, name)
 		if hidden || !complete {
-			values = slices.Clone(d.valuesOf(key))
+			values = slices.Clone(d.valuesOf(name))
 		}
 		if !hidden {
 			for _, settings := range answers {
-				values = append(values, settings[key.Broker].Effective)
+				values = append(values, settings[name].Effective)
 			}
 		}
 		slices.Sort(values)
 		values = slices.Compact(values)
-		if !slices.Equal(values, []string{kafkaDefault(key)}) {
-			next[key.Broker] = values
+		if !slices.Equal(values, []string{builtIn()[name].Effective}) {
+			next[name] = values
 		}
 	}
 	if len(next) == 0 {
@@ -84,7 +94,7 @@ func (d CleanupDefaults) Unconfirmed(own config.Values, brokers []assignment.Bro
 			continue
 		}
 		value := defaults[key.Broker]
-		for _, other := range d.valuesOf(key) {
+		for _, other := range d.valuesOf(key.Broker) {
 			if deletesSooner(topicWith(key, other), topicWith(key, value)) {
 				all = append(all, Unconfirmed{Key: key, Own: value, Longer: other})
 				break

@@ -44,12 +44,27 @@ func (b *Broker) CompareSettings(ctx context.Context, values func() config.Value
 		if wait = sampleInterval; len(f) < len(messages) {
 			wait = settingsGrace
 		}
-		for _, u := range protection.CleanupDefaults(b.Policy().CleanupDefaults).Unconfirmed(values(), a.Brokers, b.Config.BrokerID) {
-			f.addf(declare.SettingsDiffer, "broker %d has %s=%s, and a fenced broker may have %s, so topics that inherit it delete nothing: "+
-				"start that broker with the same value, or run kaas brokers unregister", b.Config.BrokerID, u.Key.Broker, u.Own, u.Longer)
-		}
-		b.Problems.Set("settings", f)
+		b.Problems.Set("settings", append(f, b.longerOnFenced(values(), a.Brokers)...))
 	}
+}
+
+// longerOnFenced lists this broker's settings that do not apply, because a fenced broker may keep data longer.
+func (b *Broker) longerOnFenced(values config.Values, brokers []assignment.Broker) (f findings) {
+	const message = "broker %d has %s=%v, and a fenced broker may have %v, so %s: " +
+		"start that broker with the same value, or run kaas brokers unregister"
+	self, current := b.Config.BrokerID, b.Policy()
+	if !protection.AnyFenced(brokers, self) {
+		return nil
+	}
+	for _, u := range protection.CleanupDefaults(current.CleanupDefaults).Unconfirmed(values, brokers, self) {
+		f.addf(declare.SettingsDiffer, message, self, u.Key.Broker, u.Own, u.Longer, "topics that inherit it delete nothing")
+	}
+	for _, period := range protection.Periods() {
+		if own, longest := period.Values(b.Config, current); own < longest {
+			f.addf(declare.SettingsDiffer, message, self, period, own, longest, "the longer time applies")
+		}
+	}
+	return f
 }
 
 // differences describes the settings in which this broker and some others differ, by name.
