@@ -26,6 +26,15 @@ func (r *RecordReader) Reset(b Batch, t *DecodeCounters, site Site, limit Limit)
 	return nil
 }
 
+// Release ends the reading of a batch. The reader keeps its memory for the next one only if that has
+// at most keep bytes.
+func (r *RecordReader) Release(keep int) {
+	r.walker, r.count = recordWalker{}, 0
+	if cap(r.memory) > keep {
+		r.memory = nil
+	}
+}
+
 // Rewind places the reader before the first record again.
 func (r *RecordReader) Rewind() {
 	r.walker = recordWalker{all: r.walker.all, left: r.count, rest: r.walker.all}

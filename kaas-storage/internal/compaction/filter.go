@@ -75,11 +75,7 @@ func (p *Plan) control(b batch.Batch, dst []byte) Result {
 	case has:
 		return unchanged(b)
 	}
-	verdict, err := p.judge(b)
-	if err != nil {
-		return p.unreadable(unchanged(b), err)
-	}
-	return p.rebuild(b, dst, verdict)
+	return p.judged(b, func(v verdict) Result { return p.rebuild(b, dst, v) })
 }
 
 // data is the decision about any other batch.
@@ -87,10 +83,11 @@ func (p *Plan) data(b batch.Batch, dst []byte) Result {
 	if p.filtered.transactions.data(b) || b.Count() == 0 {
 		return p.withoutRecords(b, dst)
 	}
-	verdict, err := p.judge(b)
-	if err != nil {
-		return p.unreadable(unchanged(b), err)
-	}
+	return p.judged(b, func(v verdict) Result { return p.thinned(b, dst, v) })
+}
+
+// thinned is the decision about a batch of data whose records have been judged.
+func (p *Plan) thinned(b batch.Batch, dst []byte, verdict verdict) Result {
 	p.stats.RecordsRead += int64(b.Count())
 	p.stats.RecordsKept += int64(verdict.stay)
 	p.stats.Keyless += verdict.keyless

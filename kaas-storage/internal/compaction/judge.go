@@ -14,14 +14,26 @@ type verdict struct {
 	largest int64 // timestamp among those that stay
 }
 
+// judged returns what conclude makes of a batch's verdict. It may call [Plan.rebuild].
+func (p *Plan) judged(b batch.Batch, conclude func(verdict) Result) (result Result) {
+	err := p.read(b, func() error {
+		v, err := p.judge(b)
+		if err == nil {
+			result = conclude(v)
+		}
+		return err
+	})
+	if err != nil {
+		return p.unreadable(unchanged(b), err)
+	}
+	return result
+}
+
 // judge reads the records of a batch and marks which stay: all of a control batch. A batch of which
 // the survey saw only the beginning gets no horizon yet, other than in Kafka: what a deletion
 // deletes goes when the deletion is surveyed, and readers have the whole time from then on.
 func (p *Plan) judge(b batch.Batch) (verdict, error) {
 	v := verdict{largest: batch.NoTimestamp}
-	if err := p.read(b); err != nil {
-		return v, err
-	}
 	horizon, has := b.DeleteHorizon()
 	date := !has && b.LastOffset() < p.next
 	expired := has && horizon <= p.scope.Now

@@ -60,10 +60,21 @@ func (w *pass) follow(b batch.Batch) error {
 	return nil
 }
 
-// read places the plan's reader before the first record of a batch.
-func (p *Plan) read(b batch.Batch) (unreadable error) {
+// keptBuffer is the size up to which a buffer is kept for the next batch, outside Scope.Decompress.
+const keptBuffer = 1 << 20
+
+// read calls use with the plan's reader before the first record of a batch. The records are in memory
+// only during that call, for which Scope.Decompress has reserved it.
+func (p *Plan) read(b batch.Batch, use func() error) (unreadable error) {
 	decode := func(limit batch.Limit) bool {
 		unreadable = p.reader.Reset(b, p.scope.DecodeCounters, batch.SiteCompaction, limit)
+		if unreadable == nil {
+			unreadable = use()
+		}
+		p.reader.Release(keptBuffer)
+		if cap(p.records) > keptBuffer {
+			p.records = nil
+		}
 		return errors.Is(unreadable, batch.ErrDecompressedSize)
 	}
 	if p.scope.Decompress == nil {

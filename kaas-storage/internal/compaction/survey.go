@@ -22,28 +22,28 @@ func (p *Plan) Survey(b batch.Batch) (full bool, err error) {
 	if b.Control() || p.surveyed.transactions.data(b) || b.Count() == 0 || b.LastOffset() < p.scope.FirstDirty || b.BaseOffset() >= p.scope.End {
 		return false, nil
 	}
-	if !p.readable(b) {
+	if !b.ValidCRC() || p.read(b, func() error { return p.surveyRecords(b) }) != nil {
 		return false, p.failed
 	}
-	p.remember(b)
 	return p.full, nil
 }
 
-// readable reads all records before one key is remembered: a key that only half a batch yields has
+// surveyRecords reads all records before one key is remembered: a key that only half a batch yields has
 // its record where it cannot be read.
-func (p *Plan) readable(b batch.Batch) bool {
-	if !b.ValidCRC() || p.read(b) != nil {
-		return false
-	}
+func (p *Plan) surveyRecords(b batch.Batch) error {
 	previous := int32(-1)
 	for p.reader.Next() {
 		record := p.reader.Record()
-		if inOrder(b, record, previous) != nil {
-			return false
+		if err := inOrder(b, record, previous); err != nil {
+			return err
 		}
 		previous = record.OffsetDelta
 	}
-	return p.reader.Err() == nil
+	if err := p.reader.Err(); err != nil {
+		return err
+	}
+	p.remember(b)
+	return nil
 }
 
 func (p *Plan) remember(b batch.Batch) {
