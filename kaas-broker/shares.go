@@ -12,7 +12,7 @@ func (b *Broker) openShares() {
 	b.deadLetters = deadletter.New(deadletter.Options{
 		Catalog: b.catalog, Refresh: b.cluster.Refresh, Appender: b.cluster.Records(), TopicLimit: b.options.TopicLimit,
 		CreateTopics: b.cluster.Topics().CreateTopics, Partitions: b.config.Topics.Partitions,
-		Now: b.options.now, Letters: b.counters.DeadLetters, DecodeCounters: b.decodeCounters, Logger: b.log,
+		Now: b.options.now, Letters: b.counters.DeadLetters, Decompression: b.memory.decompression, DecodeCounters: b.decodeCounters, Logger: b.log,
 	})
 	b.sharePartitions = sharepartition.New(sharepartition.Options{
 		Store: b.cluster.Shares(), DeadLetters: b.deadLetters,

@@ -1,7 +1,6 @@
 package deadletter
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"math"
@@ -59,12 +58,10 @@ func (a *attempt) addEmptyBelow(ctx context.Context, offset int64) error {
 	return nil
 }
 
-// add queues the next letter. It keeps nothing of its arguments, which may be in a large buffer.
+// add queues the next letter.
 func (a *attempt) add(ctx context.Context, key, value []byte) error {
 	l := a.pending.pop()
-	if len(key)+len(value) < a.limit {
-		l.key, l.value = bytes.Clone(key), bytes.Clone(value)
-	}
+	l.key, l.value = key, value
 	size := l.maxBytes(&a.request)
 	if a.queuedBytes+size > min(a.limit, batchBytes) {
 		if err := a.flush(ctx); err != nil {

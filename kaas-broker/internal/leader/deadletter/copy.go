@@ -1,6 +1,7 @@
 package deadletter
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -12,10 +13,8 @@ import (
 const (
 	// sectionBytes is how much of the source is read at once, unless a batch is larger.
 	sectionBytes = 256 << 10
-	// A batch that decompresses to more than smallDecoded needs one of largeDecodes permits, because
-	// a few kilobytes can become batch.DefaultLimit.
-	smallDecoded batch.Limit = 4 << 20
-	largeDecodes             = 2
+	// partBytes is how much is copied out of a batch at once. Each part decompresses it again.
+	partBytes = 4 << 20
 )
 
 // copySection adds at least the next letter. A record that is deleted or unreadable gets one without
@@ -55,37 +54,73 @@ func read(ctx context.Context, log *storage.Partition, offset int64) (data []byt
 	return data, err
 }
 
+// copyBatch adds the letters of a batch. Adding one can wait for another broker, which must not keep
+// producers from the memory for decompression. So the records are copied out first, in parts.
 func (a *attempt) copyBatch(ctx context.Context, b batch.Batch) error {
-	tooLarge, err := a.copyRecords(ctx, b, smallDecoded)
-	if tooLarge {
-		select {
-		case a.largeDecodes <- struct{}{}:
-			_, err = a.copyRecords(ctx, b, batch.DefaultLimit)
-			<-a.largeDecodes
-		case <-ctx.Done():
-			err = context.Cause(ctx)
+	for finished := false; !finished; {
+		var part copiedPart
+		decode := func(limit batch.Limit) bool {
+			part = a.copyPart(b, limit)
+			return part.tooLarge
 		}
-	}
-	if err != nil {
-		return err
+		if b.Compression() == batch.None {
+			decode(batch.DefaultLimit)
+		} else if err := a.options.Decompression.Run(ctx, b, decode); err != nil {
+			return err
+		}
+		for _, record := range part.records {
+			if err := a.addEmptyBelow(ctx, record.offset); err != nil {
+				return err
+			}
+			if err := a.add(ctx, record.key, record.value); err != nil {
+				return err
+			}
+		}
+		finished = !part.full
 	}
 	return a.addEmptyBelow(ctx, b.LastOffset()+1)
 }
 
-// copyRecords stops at a record that cannot be decoded.
-func (a *attempt) copyRecords(ctx context.Context, b batch.Batch, limit batch.Limit) (tooLarge bool, _ error) {
+// copiedPart has the next pending records of a batch. It refers to no decompressed memory.
+type copiedPart struct {
+	records  []copiedRecord
+	full     bool // the batch may have further pending records
+	tooLarge bool
+}
+
+type copiedRecord struct {
+	offset     int64
+	key, value []byte // nil if they are too large for a letter
+}
+
+// copyPart stops at a record that cannot be decoded.
+func (a *attempt) copyPart(b batch.Batch, limit batch.Limit) (part copiedPart) {
+	pending, size := a.pending, 0
 	for record, unreadable := range b.Records(a.options.DecodeCounters, batch.SiteDeadLetter, limit) {
 		offset := b.BaseOffset() + int64(record.OffsetDelta)
 		if unreadable != nil || offset > b.LastOffset() {
-			return errors.Is(unreadable, batch.ErrDecompressedSize), nil
+			part.tooLarge = errors.Is(unreadable, batch.ErrDecompressedSize)
+			break
 		}
-		err := a.addEmptyBelow(ctx, offset)
-		if err == nil && a.pending.more() && a.pending.next == offset {
-			err = a.add(ctx, record.Key, record.Value)
+		for pending.more() && pending.next < offset {
+			pending.pop()
 		}
-		if err != nil || !a.pending.more() || a.pending.next > b.LastOffset() {
-			return false, err
+		if !pending.more() || pending.next > b.LastOffset() {
+			break
 		}
+		if pending.next > offset {
+			continue
+		}
+		if size >= partBytes {
+			part.full = true
+			break
+		}
+		copied := copiedRecord{offset: pending.pop().offset}
+		if len(record.Key)+len(record.Value) < a.limit {
+			copied.key, copied.value = bytes.Clone(record.Key), bytes.Clone(record.Value)
+		}
+		part.records = append(part.records, copied)
+		size += len(copied.key) + len(copied.value)
 	}
-	return false, nil
+	return part
 }

@@ -10,6 +10,7 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/metric"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/decompression"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peer"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
@@ -65,24 +66,21 @@ type Options struct {
 	Now        func() time.Time
 	// Letters counts records by outcome.
 	Letters        metric.Int64Counter
+	Decompression  *decompression.Memory
 	DecodeCounters *batch.DecodeCounters
 	Logger         zerolog.Logger
 }
 
 // Writer writes dead letters. It is safe for concurrent use.
 type Writer struct {
-	options      Options
-	log          zerolog.Logger
-	largeDecodes chan struct{}
-	troubles     troubles
+	options  Options
+	log      zerolog.Logger
+	troubles troubles
 }
 
 // New returns a Writer.
 func New(o Options) *Writer {
-	return &Writer{
-		options: o, largeDecodes: make(chan struct{}, largeDecodes),
-		log: o.Logger.Sample(&zerolog.BurstSampler{Burst: 10, Period: 10 * time.Second}),
-	}
+	return &Writer{options: o, log: o.Logger.Sample(&zerolog.BurstSampler{Burst: 10, Period: 10 * time.Second})}
 }
 
 // Write makes one attempt. The records that it does not finish must be requested again.
