@@ -22,6 +22,9 @@ const memberCopies = 3
 // configCopies is the same for topics' settings, while the active controller writes the assignment.
 const configCopies = 5
 
+// metadataCopies is how many times their size the files of the policy and the assignment may take during a start.
+const metadataCopies = 9
+
 // memory applies the memory budget to what moves between brokers. Growth must leave room for the
 // share of a broker that fails.
 type memory struct {
@@ -97,9 +100,20 @@ func (b *Broker) followAssignedMemory() {
 	if current := b.cluster.Assignment(); current != b.memory.assigned {
 		partitions, _ := b.cluster.Assigned()
 		b.memory.assigned = current
-		b.memory.partitions.Store(int64(partitions))
+		if before := b.memory.partitions.Swap(int64(partitions)); int64(partitions) > before {
+			b.warnOfMemory("this broker's partitions", int64(partitions)*limits.PartitionMemory)
+		}
 	}
 	b.memory.countConfigs(b.catalog.Snapshot())
 	b.memory.slots.Store(int64(b.stores.Slots.Count()))
 	b.memory.brokers.Store(int64(len(b.cluster.Assignment().Brokers)))
+}
+
+// warnOfMemory comes before the broker loads state without which it cannot serve, and which a larger broker
+// may have stored. The estimate is too rough to refuse a start, and a process that is killed can say nothing.
+func (b *Broker) warnOfMemory(state string, bytes int64) {
+	if needed := bytes + limits.ProcessMemory; needed > b.memory.Total() {
+		b.log.Error().Int64("needed_mib", needed>>20).Int64("limit_mib", b.memory.Total()>>20).
+			Msgf("short of memory: %s need more than the limit, so this broker may be killed; raise its memory limit", state)
+	}
 }

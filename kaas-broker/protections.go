@@ -10,7 +10,9 @@ import (
 // retention that they omit. It comes before the directories are opened, so that a refused broker
 // fences no other.
 func (b *Broker) admitSettings(context.Context) error {
-	stored, err := b.options.stores().ReadProtections()
+	stored, err := b.options.stores().ReadProtections(func(bytes int64) {
+		b.warnOfMemory("the cluster's topics, users and ACLs", metadataCopies*bytes)
+	})
 	if err != nil {
 		return err
 	}

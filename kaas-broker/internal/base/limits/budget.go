@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// processMemory is for the program's pages, the Go runtime and the broker's own work.
-	processMemory = 32 << 20
+	// ProcessMemory is for the program's pages, the Go runtime and the broker's own work.
+	ProcessMemory = 32 << 20
 	// assumedMemory stands for a memory of unknown size.
 	assumedMemory = 4 << 30
 
@@ -17,7 +17,7 @@ const (
 	producerMemory  = 400
 )
 
-// The parts of the memory, after processMemory. Garbage and the page cache get the rest, and whatever
+// The parts of the memory, after ProcessMemory. Garbage and the page cache get the rest, and whatever
 // is not in use.
 const (
 	requestsPart           = 1.0 / 4
@@ -89,7 +89,7 @@ func NewMemoryBudget(bytes int64) *MemoryBudget {
 	if bytes <= 0 {
 		bytes = assumedMemory
 	}
-	return &MemoryBudget{total: bytes, usable: float64(max(bytes-processMemory, bytes/2))}
+	return &MemoryBudget{total: bytes, usable: float64(max(bytes-ProcessMemory, bytes/2))}
 }
 
 // UsableMemory is Memory, or less if GOMEMLIMIT says so. That is meant to be 90 % of the memory.
