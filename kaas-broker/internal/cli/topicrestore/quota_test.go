@@ -148,3 +148,17 @@ func TestSnapshotIsAbandonedIfItsLinksAreChargedLate(t *testing.T) {
 		s.do("produce -t orders more")
 	})
 }
+
+func TestReplacementStaysIfItsLinksAreChargedLate(t *testing.T) {
+	q := &quota{delay: 20 * time.Second}
+	playQuota(t, q, "auto", func(s *site) {
+		s.do("snapshots create nightly")
+		time.Sleep(2 * time.Minute)
+		q.mu.Lock()
+		q.charges = true
+		q.mu.Unlock()
+		s.do("snapshots create nightly --replace")
+		time.Sleep(2 * time.Minute)
+		s.expectStored(testcluster.Data, "nightly")
+	})
+}

@@ -267,7 +267,12 @@ func (a *attempt) publish(ctx context.Context, parts reports) error {
 	err := a.onRoots(ctx, func(roots snapshots.Roots) (err error) {
 		// Only this goroutine adds snapshots, but the request was checked against an earlier listing.
 		list, err := a.read(ctx)
-		if _, exists := find(list, inventory.Name); err == nil && !exists && len(list.Snapshots) >= snapshots.MaxCount {
+		_, exists := find(list, inventory.Name)
+		if exists {
+			// To remove the replacement would leave neither snapshot. The old one frees its links instead.
+			a.watch = nil
+		}
+		if err == nil && !exists && len(list.Snapshots) >= snapshots.MaxCount {
 			err = errTooMany()
 		}
 		if err != nil {
