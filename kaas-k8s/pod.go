@@ -133,7 +133,7 @@ func (p *Pod) mayCreateCluster(ctx context.Context) error {
 	if p.api == nil {
 		return nil // this pod never becomes ready
 	}
-	return lease.RefuseRunning(ctx, lease.Options{Client: p.api, Namespace: p.self.Namespace, StatefulSet: p.self.Set, Logger: p.log})
+	return lease.RefuseSecondCluster(ctx, lease.Options{Client: p.api, Namespace: p.self.Namespace, StatefulSet: p.self.Set, Logger: p.log})
 }
 
 // ReportWaiting shows in the pod's status why the broker cannot start, until ctx ends. The operator

@@ -5,15 +5,17 @@ import (
 	"fmt"
 	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
+	"k8s.io/apimachinery/pkg/types"
 )
 
-// RefuseRunning returns an error if a pod of Options.StatefulSet renews the Lease, and nil if the
-// Lease shows no such pod, or is abandoned. A broker that finds no cluster on its volume calls it
-// before it creates one: a running cluster means that this pod sees another directory than the others.
+// RefuseSecondCluster returns an error if the Lease shows that Options.StatefulSet has a cluster, running
+// or stopped. A broker that finds none on its volume calls it before it creates one: this pod then sees
+// another directory than that cluster's. The abandoned Lease of an earlier installation does not count.
 //
 // It waits while the API server does not answer, until ctx ends. It ignores Options.ClusterID.
-func RefuseRunning(ctx context.Context, o Options) error {
+func RefuseSecondCluster(ctx context.Context, o Options) error {
 	l := &Lease{options: o}
 	seen := &sight{}
 	for {
@@ -27,12 +29,26 @@ func RefuseRunning(ctx context.Context, o Options) error {
 			return fmt.Errorf("cluster %s runs in this StatefulSet, and its active controller is %s. Mount its volume on this pod's node",
 				lease.Annotations[ClusterIDAnnotation], *lease.Spec.HolderIdentity)
 		case seen.isAbandoned(lease):
-			return nil
+			if l.predatesSet(ctx, lease) {
+				return nil
+			}
+			return fmt.Errorf("cluster %s has run in this StatefulSet. Mount its volume on this pod's node. "+
+				"Only for a new cluster, run: kubectl delete lease %s --namespace %s", lease.Annotations[ClusterIDAnnotation], Name, o.Namespace)
 		}
 		if !waitInterval(ctx) {
 			return context.Cause(ctx)
 		}
 	}
+}
+
+// predatesSet reports whether the Lease's last term is known to have begun before the StatefulSet was created.
+// The last renewal would not tell, because a pod can outlive its StatefulSet.
+func (l *Lease) predatesSet(ctx context.Context, lease *coordinationv1.Lease) bool {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	set := &appsv1.StatefulSet{}
+	err := l.options.Client.Get(ctx, types.NamespacedName{Namespace: l.options.Namespace, Name: l.options.StatefulSet}, set)
+	return err == nil && lease.Spec.AcquireTime.BeforeTime(&set.CreationTimestamp)
 }
 
 // isHeldBySet relies on a holder that begins with its pod's name.

@@ -89,6 +89,11 @@ func TestDeletions(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.kubectl("scale", "statefulset/kaas", "--replicas=1")
+		n.eventually("the broker refuses to create a second cluster", func() bool {
+			log, _ := n.tryKubectl("logs", "pod/kaas-0")
+			return strings.Contains(log, "kubectl delete lease kaas-controller")
+		})
+		n.kubectl("delete", "lease/kaas-controller")
 		n.eventually("the resource says that the data is missing", func() bool {
 			return n.get("kafkatopic/orders", `{.status.conditions[?(@.type=="Ready")].reason}`) == "DataMissing"
 		})

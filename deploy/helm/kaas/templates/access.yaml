@@ -86,7 +86,7 @@ rules:
     resources: [statefulsets]
     resourceNames: [{{ quote $name }}]
     verbs:
-      - get # pace a rolling update
+      - get # pace a rolling update, and tell a new installation from a missing mount
   {{- if ne .Values.operator.enabled false }}
   - apiGroups: [kaas.rs]
     resources: [kafkaclusters]
