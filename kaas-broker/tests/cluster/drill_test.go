@@ -118,13 +118,17 @@ func TestDrillFailsOnStorageThatChangesRecords(t *testing.T) {
 	testtier.Nightly(t)
 	dir := t.TempDir()
 	c := harness.StartCluster(t, 1, harness.Options{Dir: dir})
-	requireLoss(t, runDrill(t, harness.Binary(t), c, func(b *harness.Broker) {
+	report := runDrill(t, harness.Binary(t), c, func(b *harness.Broker) {
 		b.Stop(t)
 		const command = `find "$0" -path '*/kaas-drill-*' -name '00000000000000000000.*.log' -size +0 | while read -r log; do
 			printf XXXX | dd of="$log" bs=1 seek=70 conv=notrunc status=none; done`
 		harness.Command{Program: "sh", Arguments: []string{"-c", command, dir}}.Run(t)
 		b.Resume(t)
-	}))
+	})
+	requireLoss(t, report)
+	if strings.Contains(report.Error, "gave up") {
+		t.Error("the drill has waited for records that a broker reports as damaged")
+	}
 }
 
 func drillTopic(t *testing.T, c *harness.Cluster) string {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -14,7 +15,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-const staleLeaderTime = 5 * time.Second
+const (
+	staleLeaderTime = 5 * time.Second
+	// damageInterval is the time between two questions for damage during a read.
+	damageInterval = time.Second
+)
 
 // check compares the history of a workload with its logs. After an error the findings are incomplete.
 func (s *session) check(ctx context.Context, w *workload) (findings, error) {
@@ -30,6 +35,8 @@ func (s *session) check(ctx context.Context, w *workload) (findings, error) {
 }
 
 func (s *session) compare(ctx context.Context, w *workload, events []event) (findings, error) {
+	ctx, stop := s.untilDamaged(ctx)
+	defer stop()
 	var logs [][]*kgo.Record
 	// A transaction that a fault has left open holds the reader up until its timeout.
 	err := s.await(ctx, s.Timeout+transactionTimeout, "reading "+w.topic, func(ctx context.Context) (err error) {
@@ -37,9 +44,27 @@ func (s *session) compare(ctx context.Context, w *workload, events []event) (fin
 		return err
 	})
 	if err != nil {
-		return findings{}, err
+		return findings{}, cmp.Or(context.Cause(ctx), err)
 	}
 	return judge(w.topic, events, logs), nil
+}
+
+// untilDamaged returns a context that ends with errDamaged when a broker reports damage. A broker may
+// find that only when it is read, and the reading client then retries in silence.
+func (s *session) untilDamaged(ctx context.Context) (_ context.Context, stop func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		for retry.Sleep(ctx, damageInterval) == nil {
+			if s.damage(ctx).Damaged > 0 {
+				cancel(errDamaged)
+			}
+		}
+	})
+	return ctx, func() {
+		cancel(nil)
+		watcher.Wait()
+	}
 }
 
 // readLogs returns the committed records from the first offsets to at least the current ends.
