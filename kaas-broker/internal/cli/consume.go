@@ -20,6 +20,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/console"
 )
 
+// exitSkipped lets a script tell an output with gaps from a whole one, and from a failure.
+const exitSkipped = 3
+
 func consumeCommand(p *Process) *cobra.Command {
 	var f consumeFlags
 	cmd := &cobra.Command{
@@ -85,6 +88,9 @@ func (f *consumeFlags) run(p *Process, flags *pflag.FlagSet) error {
 	}
 	read := counted(count, "record") + " read from " + f.Topic
 	switch {
+	case errors.Is(err, console.ErrSkipped) && count >= f.minMessages:
+		fmt.Fprintf(stderr, "%s; %v\n", read, err)
+		return exitError(exitSkipped)
 	case errors.Is(err, syscall.EPIPE), err == nil && errors.Is(context.Cause(ctx), syscall.EPIPE): // as after `| head`
 		return nil
 	case err != nil && count == 0:

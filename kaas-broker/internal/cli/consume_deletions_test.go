@@ -70,12 +70,12 @@ func TestConsumeWarnsOfDeletedRecords(t *testing.T) {
 		values string
 		notice string
 	}{
-		"trimmed":                 {"--from-beginning -n 2", trim, 0, "a d", trimmed},
-		"trimmed in a group":      {"--from-beginning -n 2 -g g", trim, 0, "a d", trimmed},
-		"emptied before the end":  {"-e", []string{"topics delete-records t --before end"}, 0, "a", "offsets 1 to 3 were deleted"},
-		"recreated":               {"--from-beginning -n 4", recreate, 0, "a x y z", recreated},
-		"recreated in a group":    {"--from-beginning -n 4 -g g", recreate, 0, "a x y z", recreated},
-		"recreated under --since": {"--since 1h -n 4 -g g", recreate, 0, "a x y z", recreated},
+		"trimmed":                 {"--from-beginning -n 2", trim, 3, "a d", trimmed},
+		"trimmed in a group":      {"--from-beginning -n 2 -g g", trim, 3, "a d", trimmed},
+		"emptied before the end":  {"-e", []string{"topics delete-records t --before end"}, 3, "a", "offsets 1 to 3 were deleted"},
+		"recreated":               {"--from-beginning -n 4", recreate, 3, "a x y z", recreated},
+		"recreated in a group":    {"--from-beginning -n 4 -g g", recreate, 3, "a x y z", recreated},
+		"recreated under --since": {"--since 1h -n 4 -g g", recreate, 3, "a x y z", recreated},
 		"recreated before an end": {"-e", recreate, 1, "a", recreated},
 		"deleted":                 {"--from-beginning", recreate[:1], 1, "a", "warning: topic t was deleted"},
 		"deleted before the end":  {"-e", recreate[:1], 1, "a", "there is no topic t"},
@@ -104,7 +104,7 @@ func TestGroupIsWarnedOfRecordsDeletedBetweenRuns(t *testing.T) {
 	sh.Expect("produce -t t a b c d", 0)
 	sh.Expect("consume -t t -g g --from-beginning -n 1", 0, "!warning")
 	sh.Expect("topics delete-records t --before 3", 0)
-	sh.Expect("consume -t t -g g -e", 0, "offsets 1 to 2 were deleted", "1 record read")
+	sh.Expect("consume -t t -g g -e", 3, "offsets 1 to 2 were deleted", "1 record read")
 	sh.Expect("consume -t t -e", 0, "!warning")
-	sh.Expect("consume -t t -p 0 --offset 1 -n 1", 0, "before the start", "!were deleted")
+	sh.Expect("consume -t t -p 0 --offset 1 -n 1", 3, "before the start", "!were deleted")
 }

@@ -217,7 +217,8 @@ A group commits its starting offsets even if it prints nothing.
 In JSON, bytes that are not UTF-8 are in keyBase64 and valueBase64.
 
 Exit codes: 0 ended by a limit, a signal or a closed pipe; 1 the topic, the connection or a record has failed, or fewer
-records than --min-messages have come; 2 wrong usage.`
+records than --min-messages have come; 2 wrong usage; 3 records were skipped, because they were deleted unread, or
+because --until-end stopped early: at an open transaction, a signal or --timeout-ms.`
 
 const consumeExamples = `Print new records until Ctrl-C, or all records, or recent ones:
   kaas consume --topic greetings

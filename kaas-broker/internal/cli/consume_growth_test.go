@@ -72,8 +72,8 @@ func TestConsumeWaitsForAShortTransaction(t *testing.T) {
 		return none
 	})
 	// On a busy machine the wait can end first, but never in silence.
-	r := sh.Expect("consume -t t -e", 0)
-	if (r.Stdout == "a\nb\n") == strings.Contains(r.Stderr, "a transaction is open") {
+	r := sh.Run("consume -t t -e")
+	if whole := r.Stdout == "a\nb\n"; whole == strings.Contains(r.Stderr, "a transaction is open") || whole != (r.Code == 0) {
 		t.Errorf("%+v", r)
 	}
 }
@@ -91,9 +91,9 @@ func TestInterruptedCopyIsNotSilent(t *testing.T) {
 		return none
 	})
 	var stdout, stderr strings.Builder
-	cli.Run(strings.Fields("consume -t t -e"), cli.Process{Context: ctx, Environ: sh.Environ, Stdout: &stdout, Stderr: &stderr})
-	if !strings.Contains(stderr.String(), "stopped before the end") {
-		t.Errorf("it says %q", &stderr)
+	code := cli.Run(strings.Fields("consume -t t -e"), cli.Process{Context: ctx, Environ: sh.Environ, Stdout: &stdout, Stderr: &stderr})
+	if code != 3 || !strings.Contains(stderr.String(), "stopped before the end") {
+		t.Errorf("it exits with %d, and says %q", code, &stderr)
 	}
 }
 

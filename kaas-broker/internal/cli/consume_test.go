@@ -142,13 +142,16 @@ func TestConsumeTransactions(t *testing.T) {
 	end(first, kgo.TryAbort, 8)
 	sh.Expect("produce -t t z", 0)
 	file := "--command-config '" + write(t, "isolation.level = read_committed \n") + "' "
-	expectValues(t, sh, file+"-e --last 2", "a b")
-	expectValues(t, sh, file+"-e -g g", "")
+	if r := sh.Expect("consume -t t "+file+"-e --last 2", 3); r.Stdout != "a\nb\n" {
+		t.Errorf("%+v", r)
+	}
+	sh.Expect("consume -t t "+file+"-e -g g", 3, "0 records read")
 	const hidden = "warning: partition 0: offsets 6 to 8 are not read, because a transaction is open"
-	sh.Expect("consume -t t -e", 0, hidden, "2 records read")
+	sh.Expect("consume -t t -e", 3, hidden, "2 records read")
+	sh.Expect("consume -t t -e -n 2", 0, hidden)
 	sh.Expect("consume -t t --from-beginning --timeout-ms 1", 0, hidden)
 	expectValues(t, sh, file+"-e --last 3 --isolation-level read_uncommitted", "open y z")
-	sh.Expect("consume -t t -p 0 --offset 99 -e "+committed, 0, "beginning at 6")
+	sh.Expect("consume -t t -p 0 --offset 99 -e "+committed, 3, "beginning at 6")
 	// As in Kafka, a new group begins before the open transaction.
 	expectValues(t, sh, committed+"-g late --timeout-ms 1", "")
 	end(second, kgo.TryCommit, 10)

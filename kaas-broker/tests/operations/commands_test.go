@@ -51,9 +51,10 @@ func (w *world) run(ctx context.Context, s *site, user, stdin string, args ...st
 		ActAsBroker: func(*config.Config) (zerolog.Logger, error) { return zerolog.New(s.Output()), nil },
 	})
 	o := outcome{output: stdout.String() + stderr.String()}
-	switch code {
-	case 0:
-	case 1:
+	switch {
+	case code == 0:
+	case code == 3 && args[0] == "consume" && strings.Contains(o.output, "a transaction is open"): // the model knows what it prints
+	case code == 1:
 		o.err = errors.Join(fmt.Errorf("exit code 1: %s", o.output), ctx.Err())
 	default:
 		w.t.Fatalf("kaas %q has the exit code %d: %s", args, code, o.output)

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -63,6 +65,20 @@ type Consumption struct {
 	// Print shows records in the order in which they have come, which is by offset in each
 	// partition.
 	Print func(records []*kgo.Record) error
+
+	skipped *atomic.Bool // see warnOfSkipped
+	// cutShort says that an open transaction has moved an end of UntilEnd back.
+	cutShort bool
+}
+
+// ErrSkipped means that a consumption has ended normally, but has left out records that it was to print.
+// A warning has named them.
+var ErrSkipped = errors.New("records were skipped, as the warnings say")
+
+// warnOfSkipped is the warning that makes Consume return ErrSkipped.
+func (c *Consumption) warnOfSkipped(format string, args ...any) {
+	c.skipped.Store(true)
+	c.Notice("warning: " + fmt.Sprintf(format, args...))
 }
 
 // Consume prints records until one of the bounds is reached or ctx ends, and returns how many. If
@@ -75,13 +91,18 @@ func Consume(ctx context.Context, consumption *Consumption) (count int, err erro
 		defer noticing.Unlock()
 		consumption.Notice(text)
 	}
+	c.skipped = new(atomic.Bool)
 	c.chooseServer(ctx)
 	for {
 		read, err := c.consume(ctx)
-		if count += read; !errors.Is(err, errRecreated) || c.UntilEnd {
+		count += read
+		if err == nil && c.skipped.Load() {
+			return count, ErrSkipped
+		}
+		if !errors.Is(err, errRecreated) || c.UntilEnd {
 			return count, err
 		}
-		c.Notice(fmt.Sprintf("warning: %v; continuing with the new topic", err))
+		c.warnOfSkipped("%v; continuing with the new topic", err)
 		c.Start, c.Last, c.Since = kgo.NewOffset().AtStart(), 0, time.Time{}
 		if c.MaxMessages > 0 {
 			c.MaxMessages -= read
@@ -98,7 +119,7 @@ func (c *Consumption) consume(ctx context.Context) (count int, err error) {
 	defer scout.Close()
 	scout.needsTopic = c.UntilEnd
 	if err := scout.await(ctx, false); err != nil {
-		return 0, unlessInterrupted(err)
+		return 0, c.unlessInterrupted(ctx, err)
 	}
 	if err := c.checkGroupType(ctx, scout); err != nil {
 		return 0, err
@@ -114,7 +135,7 @@ func (c *Consumption) consume(ctx context.Context) (count int, err error) {
 	var spans map[int32]span
 	if c.Last > 0 || !c.Since.IsZero() || c.UntilEnd {
 		if spans, err = c.spans(ctx, scout); err != nil {
-			return 0, unlessInterrupted(err)
+			return 0, c.unlessInterrupted(ctx, err)
 		}
 	}
 	if c.UntilEnd {
@@ -187,11 +208,20 @@ func (c *Consumption) checkGroupType(ctx context.Context, scout *connection) err
 	return nil
 }
 
-func unlessInterrupted(err error) error {
-	if errors.Is(err, ErrInterrupted) {
-		return nil
+// unlessInterrupted takes an interrupt for a normal end, which comes before that of UntilEnd.
+func (c *Consumption) unlessInterrupted(ctx context.Context, err error) error {
+	if !errors.Is(err, ErrInterrupted) {
+		return err
 	}
-	return err
+	c.warnOfUnread(ctx)
+	return nil
+}
+
+// warnOfUnread is for a consumer that stops unfinished. One whose output is closed has printed all that was wanted.
+func (c *Consumption) warnOfUnread(ctx context.Context) {
+	if c.UntilEnd && !errors.Is(context.Cause(ctx), syscall.EPIPE) {
+		c.warnOfSkipped("stopped before the end of the topic, so records may be left unread")
+	}
 }
 
 func (c *Consumption) options(spans map[int32]span, partitions int32) []kgo.Opt {

@@ -3,7 +3,6 @@ package console
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"sync"
 
@@ -56,10 +55,10 @@ func (d *deletions) check(partition int32, next int64) {
 	switch next = max(next, d.reported[partition]); {
 	case d.ctx.Err() != nil, d.ends != nil && next >= d.ends.spans[partition].end:
 	case !found || start.Err != nil:
-		c.Notice(fmt.Sprintf("warning: partition %d: the records from offset %d on may have been deleted before they were read", partition, next))
+		c.warnOfSkipped("partition %d: the records from offset %d on may have been deleted before they were read", partition, next)
 	case start.Offset > next:
 		d.reported[partition] = start.Offset
-		c.Notice(fmt.Sprintf("warning: partition %d: offsets %d to %d were deleted before they were read", partition, next, start.Offset-1))
+		c.warnOfSkipped("partition %d: offsets %d to %d were deleted before they were read", partition, next, start.Offset-1)
 	}
 }
 
@@ -71,7 +70,7 @@ func (r *reader) awaitTopic(ctx context.Context) error {
 		return nil
 	}
 	if found.missing {
-		r.consumption.Notice(fmt.Sprintf("warning: topic %s was deleted, with any records that were not read", r.topic))
+		r.consumption.warnOfSkipped("topic %s was deleted, with any records that were not read", r.topic)
 	}
 	return r.scout.await(ctx, false)
 }

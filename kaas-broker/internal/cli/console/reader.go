@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -61,10 +60,10 @@ func (r *reader) run(ctx context.Context) (count int, err error) {
 		case err != nil:
 			return r.count, err
 		case ctx.Err() != nil:
-			if !errors.Is(context.Cause(ctx), syscall.EPIPE) {
-				r.warnOfUnread()
+			if !r.finished() {
+				c.warnOfUnread(ctx)
+				return r.count, nil // an interrupt is a normal end
 			}
-			return r.count, nil // an interrupt is a normal end
 		case came:
 			last = time.Now()
 		case c.Idle > 0 && time.Since(last) >= c.Idle:
@@ -85,8 +84,11 @@ func (r *reader) run(ctx context.Context) (count int, err error) {
 			return r.count, fmt.Errorf("topic %s %w", c.Topic, errRecreated)
 		}
 		if err != nil || idle {
-			return r.count, unlessInterrupted(err)
+			return r.count, c.unlessInterrupted(ctx, err)
 		}
+	}
+	if c.cutShort && !r.hasEnough() {
+		return r.count, ErrSkipped
 	}
 	return r.count, nil
 }
@@ -96,18 +98,13 @@ func (r *reader) explainIdle(ctx context.Context) {
 	c := r.consumption
 	switch found := r.scout.look(ctx, false); {
 	case found != nil:
-		c.Notice("warning: records may be left unread: " + found.text)
+		c.warnOfSkipped("records may be left unread: %s", found.text)
 	case c.UntilEnd:
-		r.warnOfUnread()
+		if !r.finished() {
+			c.warnOfUnread(ctx)
+		}
 	default:
 		r.explainSilence(ctx)
-	}
-}
-
-// warnOfUnread says so if the consumer stops before the ends that it was to reach.
-func (r *reader) warnOfUnread() {
-	if r.ends != nil && !r.finished() {
-		r.consumption.Notice("warning: stopped before the end of the topic, so records may be left unread")
 	}
 }
 
@@ -128,8 +125,10 @@ func (r *reader) skipGaps(ctx context.Context) error {
 	return nil
 }
 
-func (r *reader) finished() bool {
-	return r.ends.reached() || r.consumption.MaxMessages > 0 && r.count >= r.consumption.MaxMessages
+func (r *reader) finished() bool { return r.ends.reached() || r.hasEnough() }
+
+func (r *reader) hasEnough() bool {
+	return r.consumption.MaxMessages > 0 && r.count >= r.consumption.MaxMessages
 }
 
 // poll waits for records and prints them.
@@ -158,7 +157,7 @@ func (r *reader) poll(ctx context.Context, wait time.Duration) (came bool, err e
 		var loss *kgo.ErrDataLoss
 		switch {
 		case errors.As(failure.Err, &loss):
-			c.Notice(failure.Err.Error())
+			c.warnOfSkipped("%v", failure.Err)
 		case errors.Is(failure.Err, kerr.KafkaStorageError):
 			if !r.unavailable[failure.Partition] {
 				r.unavailable[failure.Partition] = true

@@ -119,6 +119,9 @@ func (c *Consumption) warnOfOffset(ctx context.Context, scout *connection) int64
 	const warning = "warning: offset %d is %s of partition %d; beginning at %d"
 	if start, known := bound((*kadm.Client).ListStartOffsets); known && offset < start {
 		c.Notice(fmt.Sprintf(warning, offset, "before the start", c.Partition, start))
+		if offset > 0 { // 0 is a common way to ask for the beginning
+			c.skipped.Store(true)
+		}
 		return start
 	}
 	if end, known := bound((*kadm.Client).ListEndOffsets); known && offset > end {

@@ -33,6 +33,7 @@ func (c *Consumption) stableEnds(ctx context.Context, scout *connection, wanted 
 		hidden := between(stable, wanted)
 		if len(hidden) == 0 || !time.Now().Before(deadline) {
 			c.warnOfHidden(hidden)
+			c.cutShort = c.UntilEnd && len(hidden) > 0
 			return stable, nil
 		}
 		if retry.Sleep(ctx, 2*initialBackoff) != nil {
