@@ -17,3 +17,13 @@ type DeletionOutcomes struct {
 
 	More []Outcome `json:"more,omitempty"`
 }
+
+// Planned is the tagged field of a CreateTopics, CreatePartitions or IncrementalAlterConfigs request that
+// only validates. It has the changes that the client will make first, so that the limits apply to the sum.
+type Planned struct {
+	// Partitions has the number of new partitions, by the name of a new or existing topic. The empty name
+	// has those for whose names the field has no space.
+	Partitions map[string]int32 `json:"partitions,omitempty"`
+	// ConfigBytes is by how much the keys and values of the topics' settings grow.
+	ConfigBytes int64 `json:"configBytes,omitempty"`
+}

@@ -9,10 +9,20 @@ import (
 // tag is far above the numbers that Kafka assigns, which begin at 0.
 const tag = 0x6b61
 
+// plannedTag is that of Planned, because v0.0.10 takes a CreateTopics request with tag for a restore.
+const plannedTag = tag + 1
+
+func tagOf[T Field](value T) uint32 {
+	if _, is := any(value).(Planned); is {
+		return plannedTag
+	}
+	return tag
+}
+
 // Field lists the values of kaas's tagged field. Apache Kafka and older releases ignore the field
 // in a request, and respond without it.
 type Field interface {
-	Envelope | Outdated | []TieredPartition | Coverage | CheckDeletion | DeletionOutcomes | DeadLetters
+	Envelope | Outdated | []TieredPartition | Coverage | CheckDeletion | DeletionOutcomes | Planned | DeadLetters
 }
 
 // Outdated refuses the tagged field of a command of v0.0.10.
@@ -25,7 +35,7 @@ type Outdated struct {
 // Put adds the field to a message.
 func Put[T Field](tags *kmsg.Tags, value T) {
 	data, _ := json.Marshal(value) // strings and numbers always encode
-	tags.Set(tag, data)
+	tags.Set(tagOf(value), data)
 }
 
 // Has reports whether a message has the field, without decoding it.
@@ -37,7 +47,7 @@ func Has(tags *kmsg.Tags) (found bool) {
 // Get reads the field. found is false if the message does not have it.
 func Get[T Field](tags *kmsg.Tags) (value T, found bool, err error) {
 	tags.Each(func(number uint32, data []byte) {
-		if number == tag {
+		if number == tagOf(value) {
 			found, err = true, json.Unmarshal(data, &value)
 		}
 	})

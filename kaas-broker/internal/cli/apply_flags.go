@@ -48,8 +48,8 @@ const applyHelp = `kaas apply makes topics, users and settings what their manife
 - A ConfigMap, as kaas export prints it, has all dynamic settings of a broker or a group, or all quotas of an entity. Others are removed, except for secrets, min.insync.replicas and the brokers' defaults of retention.
 - Nothing else is deleted: a topic without a manifest stays (kaas topics delete deletes), and so does a user.
 - Strimzi's KafkaTopic and KafkaUser (kafka.strimzi.io/v1 and v1beta2) are read as they are.
-- Nothing is changed unless all manifests are valid and the broker accepts all changes. It checks thousands of
-  changes in parts, so only the real run finds that together they exceed the cluster's limit of partitions.
+- Nothing is changed unless all manifests are valid and the brokers accept all changes. Only the real run finds that
+  they lack the memory for new ACLs or quotas.
 
 Exit codes: 0 all is as the manifests say, or could be (--dry-run); 1 something is wrong with a manifest, a topic, a user, a setting or
 the connection; 2 wrong usage.`

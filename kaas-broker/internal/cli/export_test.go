@@ -293,7 +293,7 @@ func requestsOf(t *testing.T, broker *brokertest.Broker, sh *clitest.Shell, line
 // It runs alone, because its broker would otherwise keep those of other tests from answering probes.
 func TestExportTakesAFixedNumberOfRequests(t *testing.T) {
 	want := map[string]int{"DescribeConfigs": 3, "DescribeACLs": 1, "DescribeClientQuotas": 1, "DescribeUserSCRAMCredentials": 1, "ListConfigResources": 1}
-	for _, size := range []struct{ topics, acls, applyRequests int }{{1, 10, 8}, {5000, 10_000, 15}} {
+	for _, size := range []struct{ topics, acls, applyRequests int }{{1, 10, 9}, {5000, 10_000, 16}} {
 		broker, sh := startWithAuthorizer(t)
 		sh.Stdin = manyObjects(size.topics, size.acls)
 		applied, total := requestsOf(t, broker, sh, "apply -f -", 0), 0

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -11,6 +12,16 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/users"
 )
+
+// checkACLs stands in for a validation, which the requests for ACLs lack. The manifests' ACLs are well-formed.
+func checkACLs(ctx context.Context, cluster kmsg.Requestor, changes []UserChange) {
+	refusal := sync.OnceValue(func() error { return admin.MayAlterCluster(ctx, cluster) })
+	for i := range changes {
+		if c := &changes[i]; len(c.add)+len(c.remove) > 0 {
+			c.note(refusal())
+		}
+	}
+}
 
 // changeACLs changes the ACLs of all users together, in this order: new denials, new grants, old grants,
 // old denials. So an active user never loses a permission that stays, and no grant is in effect without

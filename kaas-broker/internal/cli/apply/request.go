@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 )
 
@@ -28,13 +29,23 @@ func request(ctx context.Context, cluster kmsg.Requestor, changes []Change, vali
 			grown = append(grown, c)
 		}
 	}
+	validator := &validator{Requestor: cluster, planned: adminapi.Planned{Partitions: map[string]int32{}}}
+	if validateOnly {
+		cluster = validator
+	}
 	for _, kind := range []struct {
 		changes []*Change
 		send    func(ctx context.Context, cluster kmsg.Requestor, changes []*Change, validateOnly bool) (answers, error)
-	}{{created, createTopics}, {configured, alterConfigs}, {grown, createPartitions}} {
+		effect  effect
+	}{
+		{created, createTopics, effect{partitions: true, config: true}},
+		{configured, alterConfigs, effect{config: true}},
+		{grown, createPartitions, effect{partitions: true}},
+	} {
 		for _, batch := range admin.Batches(kind.changes, (*Change).size) {
 			refusals, err := kind.send(ctx, cluster, batch, validateOnly)
 			refusals.record(batch, err)
+			validator.count(batch, kind.effect)
 		}
 	}
 }

@@ -77,6 +77,7 @@ func (r *Result) plan(ctx context.Context, cluster *admin.Client, objects manife
 		}
 	}
 	r.Users = lookAtUsers(ctx, cluster, objects, quotas)
+	checkACLs(ctx, cluster, r.Users)
 	request(ctx, cluster, r.Topics, true)
 	alterSettings(ctx, cluster, r.Settings, true)
 	alterQuotas(ctx, cluster, r.quotaChanges(), true)
@@ -93,8 +94,8 @@ func (r *Result) execute(ctx context.Context, cluster *admin.Client) error {
 		alterSettings(ctx, cluster, r.Settings, false)
 	}
 	steps := &users.Sequence{Cluster: cluster}
-	changeACLs(ctx, steps, r.Users)
 	alterQuotas(ctx, steps, r.quotaChanges(), false)
+	changeACLs(ctx, steps, r.Users) // last, because it may take this client's own permissions away
 	for i := range r.Topics {
 		c := &r.Topics[i]
 		c.Done = c.Action != None && len(c.Errors) == 0

@@ -66,3 +66,21 @@ func TestStarInALiteralName(t *testing.T) {
 	prefix := strings.Replace(literal, "secret-*", "secret-, patternType: prefix", 1)
 	expect(t, broker, prefix, false, "User:ada changed", "new rule deny read topic secret-*", `rule removed deny read topic "secret-*" (literal)`)
 }
+
+func TestRunChangesNothingWithoutThePermissionForACLs(t *testing.T) {
+	broker := brokertest.Start(t, brokertest.Config("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+		brokertest.Config("allow.everyone.if.no.acl.found", "true"))
+	// The client takes Alter on the cluster from itself, and with it AlterConfigs, which the quota needs.
+	own := user("me", "principal: 'User:ANONYMOUS', quotas: {producerByteRate: 1000000}, "+
+		"authorization: {type: simple, acls: [{resource: {type: cluster}, operations: [Describe, DescribeConfigs]}]}")
+	if output, ok := run(t, broker, own, false); !ok {
+		t.Fatalf("told:\n%s", output)
+	}
+	ada := user("ada", "authorization: {type: simple, acls: [{resource: {type: topic, name: other}, operations: [Read]}]}")
+	for _, dryRun := range []bool{true, false} {
+		output, ok := run(t, broker, topic("orders", "")+ada, dryRun)
+		if ok || !strings.Contains(output, "Alter on the cluster") || !strings.Contains(output, "nothing was changed") {
+			t.Errorf("told:\n%s", output)
+		}
+	}
+}

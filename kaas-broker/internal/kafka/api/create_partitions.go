@@ -36,7 +36,7 @@ type growth struct {
 func (h *Handlers) createPartitions(ctx context.Context, r *protocol.Request, request *kmsg.CreatePartitionsRequest) (kmsg.Response, error) {
 	growths := h.planGrowth(r.Conn, request)
 	client := deadlineOf(r, request.TimeoutMillis)
-	h.grow(ctx, client, growths, request.ValidateOnly)
+	h.grow(withPlanned(ctx, &request.UnknownTags, request.ValidateOnly), client, growths, request.ValidateOnly)
 	response := responseTo[*kmsg.CreatePartitionsResponse](request)
 	for _, g := range growths {
 		if g.err == nil && !request.ValidateOnly {

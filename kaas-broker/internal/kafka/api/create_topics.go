@@ -44,7 +44,7 @@ type creation struct {
 func (h *Handlers) createTopics(ctx context.Context, r *protocol.Request, request *kmsg.CreateTopicsRequest) (kmsg.Response, error) {
 	creations := h.planTopics(ctx, r.Conn, request)
 	client := deadlineOf(r, request.TimeoutMillis)
-	h.executeCreations(ctx, client, creations, request.ValidateOnly)
+	h.executeCreations(withPlanned(ctx, &request.UnknownTags, request.ValidateOnly), client, creations, request.ValidateOnly)
 	response := responseTo[*kmsg.CreateTopicsResponse](request)
 	describer := topicconfig.NewDescriber(h.values())
 	for _, c := range creations {

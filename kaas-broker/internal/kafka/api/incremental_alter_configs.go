@@ -32,7 +32,7 @@ func (h *Handlers) incrementalAlterConfigs(ctx context.Context, r *protocol.Requ
 	for _, wanted := range request.Resources {
 		all = append(all, &alteration{resource: configResource{wanted.ResourceType, wanted.ResourceName}, changes: configChanges(wanted.Configs)})
 	}
-	h.alter(ctx, r.Conn, all, request.ValidateOnly)
+	h.alter(withPlanned(ctx, &request.UnknownTags, request.ValidateOnly), r.Conn, all, request.ValidateOnly)
 	response := responseTo[*kmsg.IncrementalAlterConfigsResponse](request)
 	for _, a := range all {
 		row := kmsg.NewIncrementalAlterConfigsResponseResource()

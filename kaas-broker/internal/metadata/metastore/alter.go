@@ -39,6 +39,7 @@ func (s *Store) CreatePartitions(ctx context.Context, growths []Growth, validate
 	volumes := make([][]string, len(growths))       // of the new partitions
 	_, err := s.options.Assignments.Change(ctx, func(draft *assignment.Draft) error {
 		checks := s.checksOf(draft)
+		checks.countPlanned(plannedOf(ctx))
 		for i, g := range growths {
 			if row, found := draft.Named(g.Topic); found {
 				all[i].Err = s.mayGrow(row, g)
@@ -191,7 +192,7 @@ func (s *Store) AlterConfigs(ctx context.Context, alterations []Alteration, vali
 	all := make([]Outcome, len(alterations))
 	ids := make([]uuid.UUID, len(alterations))
 	err := s.change(ctx, func(draft *assignment.Draft) error {
-		configs := configTotal{store: s, bytes: s.totalsOf(draft).configBytes}
+		configs := configTotal{store: s, bytes: s.totalsOf(draft).configBytes + plannedOf(ctx).ConfigBytes}
 		for i, a := range alterations {
 			next, err := s.altered(draft, a, &configs)
 			all[i].Err = err

@@ -52,6 +52,7 @@ func (s *Store) CreateTopics(ctx context.Context, topics []NewTopic, validateOnl
 	addRows := func(draft *assignment.Draft) error {
 		rows = nil
 		checks := s.checksOf(draft)
+		checks.countPlanned(plannedOf(ctx))
 		deleted := deletedSince(draft, requestOf(ctx))
 		for i, n := range topics {
 			all[i].Err = checks.newTopic(n)
