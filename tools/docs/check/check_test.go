@@ -27,6 +27,9 @@ var repository = map[string]string{
 	"docs/page.md":        "# Page\n",
 	"docs/moved.md":       "# Moved\n\n" + movedMark + "\n",
 	"kaas-storage/log.go": "package storage\n",
+
+	"kaas-storage/DESIGN.md":         "# Design\n",
+	"kaas-storage/internal/claim.go": "package internal\n",
 }
 
 func problemsWith(t *testing.T, file, text string, released ...releasedLink) []string {
@@ -81,6 +84,28 @@ func TestLengthOfTaskPages(t *testing.T) {
 		got := strings.Join(problemsWith(t, "docs/"+test.folder+"/a.md", full+test.more), "\n")
 		if (got != "") != test.tooLong || test.tooLong && !strings.Contains(got, "has 1201 words") {
 			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}
+
+func TestLinksToNotesForContributors(t *testing.T) {
+	for _, test := range []struct {
+		page, link string
+		refused    bool
+	}{
+		{"docs/page.md", "../kaas-storage/DESIGN.md#design", true},
+		{"docs/page.md", "../kaas-storage/internal/claim.go", true},
+		{"docs/page.md", "../kaas-storage/internal/", true},
+		{"README.md", "kaas-storage/DESIGN.md", true},
+		{"deploy/helm/README.md", "../../kaas-storage/DESIGN.md", true},
+		{"docs/page.md", "../kaas-storage/log.go", false},
+		{"docs/page.md", "https://example.com/internal/DESIGN.md", false},
+		{"CONTRIBUTING.md", "kaas-storage/internal/claim.go", false},
+		{"kaas-storage/README.md", "DESIGN.md", false},
+	} {
+		got := strings.Join(problemsWith(t, test.page, "[a]("+test.link+")"), "\n")
+		if (got != "") != test.refused || test.refused && !strings.Contains(got, "is for contributors") {
+			t.Errorf("%s links to %s: got %q", test.page, test.link, got)
 		}
 	}
 }

@@ -14,12 +14,21 @@ var (
 	citedPath = regexp.MustCompile(`^([\w.*-]+(?:/[\w.*-]+)*)/?(?::\d+(?:-\d+)?)?$`)
 	// notAFile matches the end of a tag (kaas-storage/v0.1.0) or of a Go name (kaas-storage/vfs.FS).
 	notAFile = regexp.MustCompile(`/v[\dX*][^/]*$|/\.\.\.$|\.[A-Z][\w.]*$`)
+	// userPage matches the pages that must be complete without the notes for contributors.
+	userPage = regexp.MustCompile(`^(docs/|README\.md$|deploy/)`)
+	// forContributors matches those notes, and the code that no user can import.
+	forContributors = regexp.MustCompile(`(^|/)(internal(/|$)|DESIGN\.md$)`)
 )
 
 func (c *checker) checkLinks(p *page) {
 	for _, link := range p.links {
-		if file, anchor, local := c.resolve(link); local {
-			c.checkTarget(link.place, file, anchor)
+		file, anchor, local := c.resolve(link)
+		if !local {
+			continue
+		}
+		c.checkTarget(link.place, file, anchor)
+		if userPage.MatchString(p.name) && forContributors.MatchString(file) {
+			c.reportf(link.place, "a user's page links to %s, which is for contributors: give the fact in the manual", file)
 		}
 	}
 }
