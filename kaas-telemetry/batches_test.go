@@ -19,7 +19,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// pointCounter counts the points of test.offset. It accepts requests of up to 4 MiB.
+// pointCounter counts the points of test.offset and test.observed. It accepts requests of up to 4 MiB.
 type pointCounter struct {
 	metricservice.UnimplementedMetricsServiceServer
 
@@ -28,8 +28,12 @@ type pointCounter struct {
 
 // Export implements the service of collectors.
 func (c *pointCounter) Export(_ context.Context, r *metricservice.ExportMetricsServiceRequest) (*metricservice.ExportMetricsServiceResponse, error) {
-	if points := (push{"", r}).metric("test.offset").GetGauge().GetDataPoints(); len(points) > 0 {
-		c.points.Add(int64(len(points)))
+	points := 0
+	for _, name := range []string{"test.offset", "test.observed"} {
+		points += len(push{"", r}.metric(name).GetGauge().GetDataPoints())
+	}
+	if points > 0 {
+		c.points.Add(int64(points))
 		c.requests.Add(1)
 	}
 	return &metricservice.ExportMetricsServiceResponse{}, nil
