@@ -28,6 +28,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/memo"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/brokerconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/groupconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
@@ -50,6 +51,8 @@ func (h *Handlers) describeConfigs(ctx context.Context, r *protocol.Request, req
 	view := configView{topics: h.Catalog.Snapshot(), values: h.values()}
 	view.describer = topicconfig.NewDescriber(view.values)
 	response.Resources = make([]kmsg.DescribeConfigsResponseResource, 0, len(request.Resources))
+	// Topics with the same settings share their rows.
+	var configs memo.Last[memo.Identity[configdef.Entry], []kmsg.DescribeConfigsResponseResourceConfig]
 	seen, repeats := map[configResource]bool{}, 0
 	for _, wanted := range request.Resources {
 		resource := configResource{wanted.ResourceType, wanted.ResourceName}
@@ -66,10 +69,13 @@ func (h *Handlers) describeConfigs(ctx context.Context, r *protocol.Request, req
 		if err != nil {
 			row.ErrorCode, row.ErrorMessage = h.refusalOf(ctx, "resource "+wanted.ResourceName, err)
 		}
-		row.Configs = make([]kmsg.DescribeConfigsResponseResourceConfig, len(entries))
-		for i := range entries {
-			row.Configs[i] = describedConfig(request, &entries[i])
-		}
+		row.Configs = configs.Get(memo.IdentityOf(entries), func() []kmsg.DescribeConfigsResponseResourceConfig {
+			rows := make([]kmsg.DescribeConfigsResponseResourceConfig, len(entries))
+			for i := range entries {
+				rows[i] = describedConfig(request, &entries[i])
+			}
+			return rows
+		})
 		response.Resources = append(response.Resources, row)
 	}
 	return response, ctx.Err()

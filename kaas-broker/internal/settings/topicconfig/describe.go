@@ -2,6 +2,7 @@ package topicconfig
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -25,6 +26,11 @@ func Describe(broker config.Values, overrides map[string]string, names []string)
 type Describer struct {
 	broker   config.Values
 	defaults []configdef.Entry // by the index in allKeys; without a name until it is resolved
+
+	// Topics with similar names tend to have the same settings, so the last result is kept.
+	lastOverrides map[string]string
+	lastNames     []string
+	last          []configdef.Entry
 }
 
 // NewDescriber returns a Describer for the topics of a broker with these values.
@@ -32,8 +38,17 @@ func NewDescriber(broker config.Values) *Describer {
 	return &Describer{broker: broker, defaults: make([]configdef.Entry, len(allKeys))}
 }
 
-// Describe is the function Describe for one of the topics.
+// Describe is the function Describe for one of the topics. It returns the same slice as the last call
+// if the arguments are equal, so these must not be changed either.
 func (d *Describer) Describe(overrides map[string]string, names []string) []configdef.Entry {
+	if d.last == nil || !maps.Equal(overrides, d.lastOverrides) || !slices.Equal(names, d.lastNames) {
+		d.lastOverrides, d.lastNames = overrides, names
+		d.last = d.resolve(overrides, names)
+	}
+	return d.last
+}
+
+func (d *Describer) resolve(overrides map[string]string, names []string) []configdef.Entry {
 	own, _ := parseAll(overrides)
 	names = slices.Sorted(slices.Values(names)) // a client may send very many
 	entries := make([]configdef.Entry, 0, min(cmp.Or(len(names), len(allKeys)), len(allKeys)))
