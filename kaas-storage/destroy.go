@@ -231,7 +231,7 @@ func fenceBoundJournal(v *volume.Volume, dir vfs.Dir, names *logdir.Listing) err
 		// If they were lost instead, fenceUnknownJournal has done it.
 		return nil
 	}
-	m, err := manifest.Read(dir, names.Manifests[len(names.Manifests)-1])
+	m, err := manifest.ReadOutline(dir, names.Manifests[len(names.Manifests)-1])
 	switch {
 	case logdir.IsGone(err):
 		return err // another deleter is ahead: begin again

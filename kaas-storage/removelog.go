@@ -108,7 +108,7 @@ func belongsToLog(entry vfs.Entry) bool {
 // checkUnbound fails for a log that is bound to a journal, because only that journal could fence
 // its writer. A log with a damaged manifest passes the check, or nothing could remove it.
 func checkUnbound(dir vfs.Dir) error {
-	_, m, err := manifest.ReadHighest(dir)
+	_, m, err := manifest.ReadHighestOutline(dir)
 	var damage *CorruptionError
 	switch {
 	case errors.As(err, &damage):

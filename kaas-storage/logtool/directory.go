@@ -37,7 +37,7 @@ func ReadDirState(dir vfs.Dir) (DirState, error) {
 // BoundJournal returns the name of the journal that a partition is bound to, or "". The segments of
 // a bound partition can lack acknowledged records until it has been taken over.
 func BoundJournal(dir vfs.Dir) (name string, err error) {
-	_, m, err := manifest.ReadHighest(dir)
+	_, m, err := manifest.ReadHighestOutline(dir)
 	if err != nil || m == nil || m.Journal == nil {
 		return "", err
 	}
@@ -48,7 +48,7 @@ func BoundJournal(dir vfs.Dir) (name string, err error) {
 //
 // Errors: ErrNoManifest, ErrDeleted, ErrFutureVersion, *CorruptionError, *StorageError.
 func ReadMirrorState(dir vfs.Dir) (storage.MirrorState, error) {
-	_, m, err := manifest.ReadHighest(dir)
+	_, m, err := manifest.ReadHighestOutline(dir)
 	if err != nil {
 		return storage.MirrorState{}, err
 	}

@@ -64,7 +64,12 @@ type SegmentInfo struct {
 // far, such as the claims, unless the first listing has failed.
 //
 // Errors: ErrNoManifest, ErrFutureVersion, *CorruptionError, *StorageError.
-func Inspect(dir vfs.Dir) (*Inspection, error) {
+func Inspect(dir vfs.Dir) (*Inspection, error) { return inspect(dir, manifest.Read) }
+
+// InspectFiles is Inspect without Inspection.Producers. Its memory does not grow with their number.
+func InspectFiles(dir vfs.Dir) (*Inspection, error) { return inspect(dir, manifest.ReadOutline) }
+
+func inspect(dir vfs.Dir, read func(vfs.Dir, logdir.Epoch) (*manifest.Manifest, error)) (*Inspection, error) {
 	names, err := logdir.List(dir)
 	if err != nil {
 		return nil, err
@@ -79,7 +84,7 @@ func Inspect(dir vfs.Dir) (*Inspection, error) {
 	if len(names.Manifests) == 0 {
 		return i, names.NoManifest(dir)
 	}
-	i.log.Manifest, err = manifest.Read(dir, names.Manifests[len(names.Manifests)-1])
+	i.log.Manifest, err = read(dir, names.Manifests[len(names.Manifests)-1])
 	if err != nil {
 		return i, err
 	}

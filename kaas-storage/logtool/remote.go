@@ -83,7 +83,7 @@ type PastLogStart struct {
 //
 // Errors: ErrNoManifest, ErrDeleted, ErrFutureVersion, *CorruptionError, *StorageError.
 func ReadRemoteState(dir vfs.Dir) (*RemoteState, error) {
-	_, m, err := manifest.ReadHighest(dir)
+	_, m, err := manifest.ReadHighestOutline(dir)
 	if err != nil {
 		return nil, err
 	}

@@ -263,6 +263,12 @@ func ReadIf(dir vfs.Dir, e logdir.Epoch, admit func(producers int) error) (*Mani
 	if err != nil {
 		return nil, &logdir.StorageError{Op: "read manifest", Path: dir.Path(), Err: err}
 	}
+	return decodeFile(dir, e, data)
+}
+
+// decodeFile is Decode with the errors of Read.
+func decodeFile(dir vfs.Dir, e logdir.Epoch, data []byte) (*Manifest, error) {
+	name := logdir.ManifestName(e)
 	m, err := Decode(data)
 	switch {
 	case errors.Is(err, logdir.ErrFutureVersion):
@@ -309,12 +315,14 @@ func (m *Manifest) WriteFirst(dir vfs.Dir) error {
 
 // ReadHighest lists dir, and reads the manifest of the highest epoch. The manifest is nil if the
 // listing has none.
-func ReadHighest(dir vfs.Dir) (*logdir.Listing, *Manifest, error) {
+func ReadHighest(dir vfs.Dir) (*logdir.Listing, *Manifest, error) { return readHighest(dir, Read) }
+
+func readHighest(dir vfs.Dir, read func(vfs.Dir, logdir.Epoch) (*Manifest, error)) (*logdir.Listing, *Manifest, error) {
 	names, err := logdir.List(dir)
 	if err != nil || len(names.Manifests) == 0 {
 		return names, nil, err
 	}
-	m, err := Read(dir, names.Manifests[len(names.Manifests)-1])
+	m, err := read(dir, names.Manifests[len(names.Manifests)-1])
 	return names, m, err
 }
 

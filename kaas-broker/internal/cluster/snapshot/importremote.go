@@ -83,7 +83,7 @@ func (b *cloneBuilder) checkRemote(ctx context.Context, p snapshots.Located) (st
 		return 0, false, err
 	}
 	defer dir.Close()
-	log, err := logtool.Inspect(dir)
+	log, err := logtool.InspectFiles(dir)
 	if err != nil {
 		return 0, false, err
 	}

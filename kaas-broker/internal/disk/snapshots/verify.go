@@ -127,7 +127,7 @@ func (c *partitionCheck) run(ctx context.Context, s *Snapshot, meter *Meter) err
 }
 
 func (c *partitionCheck) readRecords(dir vfs.Dir) error {
-	log, err := logtool.Inspect(dir)
+	log, err := logtool.InspectFiles(dir)
 	if err != nil {
 		return c.note("the manifest", err)
 	}

@@ -104,7 +104,7 @@ func (s *Store) looksEmpty(ctx context.Context, t *assignment.Topic, partition i
 			return err
 		}
 		defer dir.Close()
-		log, err = logtool.Inspect(dir)
+		log, err = logtool.InspectFiles(dir)
 		return err
 	})
 	if err != nil {

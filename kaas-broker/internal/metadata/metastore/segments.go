@@ -43,7 +43,7 @@ func StoredSegments(volume *storage.Volume, topic topicdir.Topic, partition int3
 		return Segments{}, err
 	}
 	defer func() { _ = dir.Close() }()
-	log, err := logtool.Inspect(dir)
+	log, err := logtool.InspectFiles(dir)
 	if err != nil {
 		return Segments{}, err
 	}
