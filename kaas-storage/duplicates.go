@@ -47,7 +47,7 @@ func (p *Partition) duplicateLocked(m producers.BatchMark) Ticket {
 }
 
 // compareWithOriginal returns nil once the batch of the ticket is durable, if it has the records of
-// retry. It shares the volume's limits for searches, which bound the memory for both batches.
+// retry. It counts as one of the volume's searches, which bounds how many originals are in memory.
 func (p *Partition) compareWithOriginal(ctx context.Context, retry batch.Batch, stored Ticket) error {
 	if err := stored.WaitDurable(ctx); err != nil {
 		return err
@@ -65,11 +65,6 @@ func (p *Partition) compareWithOriginal(ctx context.Context, retry batch.Batch, 
 		return fmt.Errorf("producer %d has used sequence %d before, for records that can no longer be compared: %w",
 			retry.ProducerID(), retry.BaseSequence(), ErrOutOfOrderSequence)
 	}
-	leaveDecode, err := p.volume.EnterDecode(ctx)
-	if err != nil {
-		return err
-	}
-	defer leaveDecode()
 	same, err := p.sameRecords(ctx, original, retry)
 	if err != nil {
 		return err

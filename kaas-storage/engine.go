@@ -12,6 +12,7 @@ import (
 
 	"github.com/rs/zerolog"
 	"go.opentelemetry.io/otel/metric"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage/clock"
@@ -32,7 +33,8 @@ type Options struct {
 	// Decompress shares memory with the program's other work. Searches by time, compaction and the
 	// comparison of retries pass it each compressed batch that they read. It waits for memory, and
 	// calls decode with its amount, again with more if that was exceeded. It returns an error if it
-	// can give less than both the batch and batch.DefaultLimit need. Nil gives that limit at once.
+	// can give less than both the batch and batch.DefaultLimit need. Of a large batch that is still
+	// to be read, it gets only the header. Nil gives that limit to two batches at a time.
 	Decompress func(ctx context.Context, b batch.Batch, decode func(batch.Limit) (exceeded bool)) error
 	IODeadline time.Duration // for one file operation; 0 means 30 s
 	// RetentionInterval is the time between retention passes. Zero means 5 min, negative means
@@ -115,13 +117,29 @@ func (o Options) withDefaults() Options {
 	if o.Clock == nil {
 		o.Clock = clock.New(time.Now)
 	}
+	if o.Decompress == nil {
+		o.Decompress = twoAtATime()
+	}
 	o.Journal = o.Journal.withDefaults()
 	return o
 }
 
+// twoAtATime is the default of Options.Decompress. A batch of a few kilobytes can take batch.DefaultLimit.
+func twoAtATime() func(context.Context, batch.Batch, func(batch.Limit) bool) error {
+	places := semaphore.NewWeighted(2)
+	return func(ctx context.Context, _ batch.Batch, decode func(batch.Limit) bool) error {
+		if places.Acquire(ctx, 1) != nil {
+			return context.Cause(ctx)
+		}
+		defer places.Release(1)
+		decode(batch.DefaultLimit)
+		return nil
+	}
+}
+
 // decompress calls decode with the limit for a batch. See Decompress.
 func (o *Options) decompress(ctx context.Context, b batch.Batch, decode func(batch.Limit) (exceeded bool)) error {
-	if o.Decompress == nil || b.Compression() == batch.None {
+	if b.Compression() == batch.None {
 		decode(batch.DefaultLimit)
 		return nil
 	}

@@ -6,6 +6,7 @@ package storage
 // batch, and searchRecords a record.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -175,55 +176,85 @@ func (p *Partition) searchFrom(ctx context.Context, s *segment.Segment, file vfs
 			return false
 		}
 		if header.MaxTimestamp() >= ms && header.Count() > 0 {
-			found, failed = p.searchBatch(ctx, s, file, at.Position, segment.BatchSize(header), ms, limit)
+			found, failed = p.searchBatch(ctx, s, file, header, at.Position, ms, limit)
 		}
 		return failed == nil && found.Offset < 0 && header.LastOffset()+1 < limit
 	})
 	return found, errors.Join(err, failed)
 }
 
-// searchBatch reads the batch of size bytes at a byte position of the file, and searches its
-// records. Its check has brought it into the page cache, so a search does not occupy one of the few
-// places for decoding while it waits for the file server.
-func (p *Partition) searchBatch(ctx context.Context, s *segment.Segment, file vfs.File, position, size, ms, limit int64) (TimestampOffset, error) {
-	leave, err := p.volume.EnterDecode(ctx)
-	if err != nil {
-		return noRecord, err
+// largestUnreserved is the size up to which a search reads a batch without memory from Options.Decompress.
+// It allows for Kafka's default limit, and the number of searches is bounded.
+const largestUnreserved = 2 << 20
+
+// searchBatch reads the batch of a header from a byte position of the file, and searches its records. Its
+// check has brought it into the page cache, so a search holds no memory while it waits for the file server.
+func (p *Partition) searchBatch(ctx context.Context, s *segment.Segment, file vfs.File, header batch.Batch, position, ms, limit int64) (TimestampOffset, error) {
+	size := segment.BatchSize(header)
+	found := noRecord
+	var damage, failed error
+	if size <= largestUnreserved {
+		buffer := takeReadBuffer()
+		defer buffer.release()
+		b, err := readBatch(s, file, position, buffer.sized(size))
+		if err != nil {
+			return noRecord, err
+		}
+		found, damage, failed = p.decodeAndSearch(ctx, b, ms, limit)
+	} else {
+		err := p.engine.options.Decompress(ctx, header, func(memory batch.Limit) (exceeded bool) {
+			if int64(memory) < min(size, int64(batch.DefaultLimit)) {
+				return true
+			}
+			var b batch.Batch
+			if b, failed = readBatch(s, file, position, make([]byte, size)); failed == nil {
+				found, damage, exceeded = p.searchWithin(b, memory, ms, limit)
+			}
+			return exceeded
+		})
+		failed = cmp.Or(err, failed)
 	}
-	defer leave()
-	buffer := takeReadBuffer()
-	defer buffer.release()
-	data := buffer.sized(size)
+	switch {
+	case failed != nil:
+		return noRecord, failed
+	case damage != nil:
+		return noRecord, s.Corrupt(position, damage.Error())
+	}
+	return found, nil
+}
+
+func readBatch(s *segment.Segment, file vfs.File, position int64, data []byte) (batch.Batch, error) {
 	n, err := file.ReadAt(data, position)
 	if err != nil && !errors.Is(err, io.EOF) {
-		return noRecord, s.WrapError("read log", err)
+		return nil, s.WrapError("read log", err)
 	}
 	b, _, err := batch.Next(data[:n])
 	if err != nil {
-		return noRecord, s.WrapError("read log", err)
+		return nil, s.WrapError("read log", err)
 	}
-	found, damage, err := p.decodeAndSearch(ctx, b, ms, limit)
-	if damage != nil {
-		return noRecord, s.Corrupt(position, damage.Error())
-	}
-	return found, err
+	return b, nil
 }
 
-// decodeAndSearch is searchRecords with memory from Options.Decompress, whose error is err. A batch
-// that cannot be decoded is damage only if its checksum is wrong. Otherwise it is stored as its
-// producer sent it.
+// decodeAndSearch is searchWithin with memory from Options.Decompress, whose error is err.
 func (p *Partition) decodeAndSearch(ctx context.Context, b batch.Batch, ms, limit int64) (found TimestampOffset, damage, err error) {
-	err = p.engine.options.decompress(ctx, b, func(size batch.Limit) bool {
-		found, damage = p.searchRecords(b, size, ms, limit)
-		return errors.Is(damage, batch.ErrDecompressedSize)
+	err = p.engine.options.decompress(ctx, b, func(memory batch.Limit) (exceeded bool) {
+		found, damage, exceeded = p.searchWithin(b, memory, ms, limit)
+		return exceeded
 	})
 	if err != nil {
 		return noRecord, nil, err
 	}
-	if damage != nil && !b.ValidCRC() {
-		return noRecord, damage, nil
+	return found, damage, nil
+}
+
+// searchWithin is searchRecords. A batch that cannot be decoded is damage only if its checksum is wrong.
+// Otherwise it is stored as its producer sent it.
+func (p *Partition) searchWithin(b batch.Batch, memory batch.Limit, ms, limit int64) (_ TimestampOffset, damage error, exceeded bool) {
+	found, err := p.searchRecords(b, memory, ms, limit)
+	if err != nil && !b.ValidCRC() {
+		return noRecord, err, false
 	}
-	return found, nil, nil
+	return found, nil, errors.Is(err, batch.ErrDecompressedSize)
 }
 
 // searchRecords returns the batch's first record whose timestamp is ms or later, from the log start

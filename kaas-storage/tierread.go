@@ -255,12 +255,7 @@ func (r *remoteReader) firstSince(ctx context.Context, v manifest.TierView, ms, 
 		if found.Offset >= 0 || b.MaxTimestamp() < ms || b.Count() == 0 {
 			return nil
 		}
-		leave, err := r.p.volume.EnterDecode(ctx)
-		if err != nil {
-			return err
-		}
-		defer leave()
-		var damage error
+		var damage, err error
 		found, damage, err = r.p.decodeAndSearch(ctx, b, ms, limit)
 		return errors.Join(damage, err)
 	}

@@ -58,3 +58,32 @@ func TestBatchWithoutMemoryFailsSearchesAndCompaction(t *testing.T) {
 		t.Errorf("compaction with memory has left %v", after)
 	}
 }
+
+func TestLargeBatchIsSearchedWithinAReservation(t *testing.T) {
+	const valueBytes = 2 << 20
+	errShort, memory := errors.New("short of memory"), batch.Limit(valueBytes)
+	b := newBench(t, vfs.NewMem(64<<20), storage.Options{
+		RetentionInterval: -1,
+		Decompress: func(_ context.Context, _ batch.Batch, decode func(batch.Limit) bool) error {
+			if decode(memory) {
+				return errShort
+			}
+			return nil
+		},
+	})
+	p := b.take()
+	builder := batch.NewBuilder()
+	builder.Add(900, nil, make([]byte, valueBytes))
+	builder.Add(950, nil, make([]byte, valueBytes))
+	large, err := builder.Build()
+	must.Succeed(t, err)
+	appendDurable(t, p, large)
+
+	if _, err := p.OffsetForTimestamp(t.Context(), 950, math.MaxInt64); !errors.Is(err, errShort) {
+		t.Errorf("search: %v", err)
+	}
+	memory = batch.Limit(len(large))
+	if found, err := p.OffsetForTimestamp(t.Context(), 950, math.MaxInt64); err != nil || found.Offset != 1 {
+		t.Errorf("search with memory: %+v, %v", found, err)
+	}
+}

@@ -49,7 +49,6 @@ func TestNoQueueLetsLaterWorkPass(t *testing.T) {
 			return enterOne(ctx, v.SlowWork)
 		}},
 		"lookups": {4, func(ctx context.Context, v *Volume, _ int64) (func(), error) { return v.EnterLookup(ctx) }},
-		"decodes": {4, func(ctx context.Context, v *Volume, _ int64) (func(), error) { return v.EnterDecode(ctx) }},
 		"copies":  {defaultPermits, enterCopy},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -22,7 +22,7 @@ type Options struct {
 
 // Volume is the state that all partitions on one file system share. It is safe for concurrent use.
 //
-// Permits, SlowWork, lookups and decodes are semaphores. A channel serves blocked senders in arrival
+// Permits, SlowWork and lookups are semaphores. A channel serves blocked senders in arrival
 // order, so a caller waits only until the work that arrived before it has left a place free.
 type Volume struct {
 	FS      vfs.FS // nil in the engine's stand-in for partitions that name no volume
@@ -34,7 +34,6 @@ type Volume struct {
 	// Permits, so that such work leaves permits for commits.
 	SlowWork chan struct{}
 	lookups  chan struct{} // see maxLookups
-	decodes  chan struct{} // see maxDecodes
 	clock    *volumeClock  // nil unless Open has made the volume
 
 	Space     Space
@@ -57,13 +56,8 @@ type Volume struct {
 // threads.
 const defaultPermits = 64
 
-const (
-	// maxLookups bounds the searches by time of one volume, which must leave its permits to others.
-	maxLookups = 16
-	// maxDecodes bounds those of them that decompress a batch, and so their memory. A batch of a few
-	// kilobytes can expand to batch.DefaultLimit bytes.
-	maxDecodes = 2
-)
+// maxLookups bounds the searches by time of one volume, which must leave its permits to others.
+const maxLookups = 16
 
 // New makes no file call. With a nil file system, the volume has unlimited space and no identity.
 func New(filesystem vfs.FS, id string, permits int) *Volume {
@@ -76,7 +70,6 @@ func New(filesystem vfs.FS, id string, permits int) *Volume {
 		Permits:  make(chan struct{}, permits),
 		SlowWork: make(chan struct{}, max(permits*3/4, 1)),
 		lookups:  make(chan struct{}, maxLookups),
-		decodes:  make(chan struct{}, maxDecodes),
 	}
 	v.copies.front = make(chan struct{}, 1)
 	v.Space.unlimit()
@@ -156,11 +149,6 @@ func (v *Volume) Leave() { <-v.Permits }
 // if it is called again.
 func (v *Volume) EnterLookup(ctx context.Context) (leave func(), err error) {
 	return enterOne(ctx, v.lookups)
-}
-
-// EnterDecode is EnterLookup for a search that looks into a batch.
-func (v *Volume) EnterDecode(ctx context.Context) (leave func(), err error) {
-	return enterOne(ctx, v.decodes)
 }
 
 func enterOne(ctx context.Context, places chan struct{}) (leave func(), err error) {
