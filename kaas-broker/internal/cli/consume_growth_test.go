@@ -106,7 +106,9 @@ func TestDashIsStandardInput(t *testing.T) {
 	sh.Expect("produce -t t --input json -", 0, "1 record written")
 	sh.Stdin = "k\te\n\n"
 	sh.Expect("produce -t t --property parse.key=true -", 0, "1 record written")
-	if got := sh.Expect("consume -t t -e", 0).Stdout; got != "a\nb\n-\nc\nd\ne\n" {
+	sh.Stdin = "f\ng\n"
+	sh.Expect("produce -t t /dev/stdin", 0, "2 records written")
+	if got := sh.Expect("consume -t t -e", 0).Stdout; got != "a\nb\n-\nc\nd\ne\nf\ng\n" {
 		t.Errorf("read %q", got)
 	}
 }

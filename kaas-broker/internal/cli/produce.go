@@ -22,6 +22,11 @@ func produceCommand(p *Process) *cobra.Command {
 		Use: "produce --topic NAME [VALUE...]", Short: "Write records to a topic", Long: produceHelp, Example: produceExamples,
 		SuggestFor: []string{"write", "send"}, ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, values []string) error {
+			for i, value := range values {
+				if value == "/dev/stdin" { // to write it as a record would drop the piped ones in silence
+					values[i] = "-"
+				}
+			}
 			if err := f.check(cmd.Flags(), values); err != nil {
 				return usageError{err}
 			}
