@@ -58,7 +58,7 @@ type growthCost struct {
 
 func growthRows(works string) []growthRow {
 	rows := slices.Concat(healthRoutes(), readingRequests(), readingCommands(), changingRequests(), groupRequests(), changingCommands(),
-		consoleCommands(), snapshotCommands(), mirrorCommands(), offlineCommands(), clusterOperations())
+		consoleCommands(), snapshotCommands(), libraryCalls(), mirrorCommands(), offlineCommands(), clusterOperations())
 	return slices.DeleteFunc(rows, func(r growthRow) bool {
 		return !slices.ContainsFunc(strings.Split(works, "|"), func(part string) bool { return strings.Contains(r.name, part) })
 	})
