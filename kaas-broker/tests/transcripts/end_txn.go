@@ -32,4 +32,16 @@ func endTxnScript(t *Talk) {
 	t.Ended(p, true)
 	t.Ask("all records", 11, fetchFrom(topic, 0))
 	t.Ask("the committed records", 11, committedFrom(topic, [16]byte{}, 0, 0))
+
+	// The script's connection is older than this transaction, and has no part in it. So is any connection
+	// that a broker accepts before it has loaded an open transaction.
+	older := t.connection
+	t.connection = nil
+	t.Begun(p, topic, 0, sequence+1, "on another connection")
+	t.Hangup()
+	t.connection = older
+	t.Ask("a commit on an older connection", 3, ended(p, true))
+	t.Settle()
+	t.Ask("its retry on that connection", 3, ended(p, true))
+	t.Completed(topic)
 }

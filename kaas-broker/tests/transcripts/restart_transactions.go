@@ -27,7 +27,7 @@ func restartTransactionsScript(t *Talk) {
 	t.Ask("one more partition", 3, adding(open, topic, 1))
 	t.Ask("records there", 9, produceIn(open, topic, 1, open.part(0, "e")))
 	// This connection may be older than the coordinator's load. kaas would then have the client repeat
-	// its commit, because that could be a delayed request.
+	// its commit, because that could be a delayed request. The script end-txn shows this deviation.
 	t.Hangup()
 	t.Ask("its commit", 3, ended(open, true))
 	t.Completed("open")
