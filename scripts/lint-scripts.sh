@@ -6,7 +6,7 @@ set -euo pipefail
 # This script also runs in bash 3.2, which macOS has.
 cd "$(dirname "$0")/.."
 # mypy needs the types of the packages that tools/docs imports.
-linters=(ruff==0.17.5 mypy==2.4.1 mkdocs==1.6.1 types-Markdown==3.11.4.20261217)
+linters=(ruff==0.17.9 mypy==2.5.0 mkdocs==1.6.1 types-Markdown==3.11.4.20261217)
 venv=.cache/python-linters
 
 scripts/dependencies.sh git=git shellcheck=shellcheck

@@ -4,7 +4,7 @@
 set -euo pipefail
 # This script also runs in bash 3.2, which macOS has.
 cd "$(dirname "$0")/.."
-linters=(typescript@5.9.3 @biomejs/biome@2.3.8)
+linters=(typescript@7.1.2 @biomejs/biome@2.6.13)
 prefix=$PWD/.cache/web-linters
 
 scripts/dependencies.sh node=nodejs npm=npm
