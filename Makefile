@@ -459,7 +459,7 @@ client-suites: python-clients $(NODE)/.complete $(JAVA)/.complete $(WATCH) $(if 
 	$(if $(WHOLE),@scripts/dependencies.sh qemu-aarch64=qemu-user && scripts/promtool.sh $(CACHE)/bin prometheus)
 
 .PHONY: canary-clients
-canary-clients: python-clients ## Installs the further clients of the failover benchmarks, which need Node.js 22.22
+canary-clients: python-clients ## Installs the further clients of the failover benchmarks
 	@scripts/venv.sh .cache/clients/canary-python <kaas-broker/tests/internal/canary/testdata/requirements.txt
 	mkdir -p .cache/clients/canary-node && cp kaas-broker/tests/internal/canary/testdata/package.json .cache/clients/canary-node/
 	cd .cache/clients/canary-node && npm install --silent --no-audit --no-fund --no-package-lock

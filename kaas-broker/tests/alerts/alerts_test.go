@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -57,14 +58,7 @@ func TestHealthyApplicationsRaiseNoAlert(t *testing.T) {
 // startApplications returns their groups. A quiet application sends one record.
 func startApplications(t *testing.T, c *harness.Cluster, admin *kadm.Client) (groups []string) {
 	harness.Suite(t, "canary-python/bin/python")
-	all := canary.Libraries()
-	for _, library := range canary.OtherLibraries() {
-		if library == "platformatic" && !hasNode22(t) {
-			t.Log("platformatic is left out: it needs Node.js 22")
-			continue
-		}
-		all = append(all, library)
-	}
+	all := slices.Concat(canary.Libraries(), canary.OtherLibraries())
 	for _, o := range []canary.Options{
 		{Prefix: "busy-", Libraries: all, Interval: 200 * time.Millisecond},
 		{Prefix: "quiet-", Libraries: all, Interval: time.Hour},
@@ -83,10 +77,6 @@ func startApplications(t *testing.T, c *harness.Cluster, admin *kadm.Client) (gr
 		t.Cleanup(stop)
 	}
 	return groups
-}
-
-func hasNode22(t *testing.T) bool {
-	return harness.Command{Program: harness.Find(t, "node"), Arguments: []string{"--version"}}.Run(t) >= "v22"
 }
 
 func checkRules(t *testing.T, p prometheus) {

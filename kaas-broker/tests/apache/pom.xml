@@ -54,7 +54,7 @@
     <directory>${into}</directory>
     <plugins>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.7.0</version>
+        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version>
         <configuration><outputDirectory>${into}/libraries</outputDirectory><stripVersion>true</stripVersion></configuration>
       </plugin>
     </plugins>
