@@ -19,7 +19,11 @@ import (
 var errNotPassed = errors.New("not all of these jobs have passed on this code")
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
+	interrupts := []os.Signal{syscall.SIGINT, syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) { // a handler would undo nohup
+		interrupts = append(interrupts, syscall.SIGHUP)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), interrupts...)
 	err := run(ctx, ".", table(), os.Args[1:], os.Stdout)
 	stop()
 	if err != nil {

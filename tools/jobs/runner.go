@@ -34,6 +34,7 @@ func (r runner) runAll(ctx context.Context, tasks []task) error {
 	if err != nil {
 		return err
 	}
+	announced := 0
 	for {
 		var busy []task
 		for _, t := range waiting {
@@ -47,7 +48,8 @@ func (r runner) runAll(ctx context.Context, tasks []task) error {
 		if len(busy) == 0 {
 			return nil
 		}
-		if len(busy) < len(waiting) {
+		if len(busy) != announced {
+			announced = len(busy)
 			fmt.Fprintf(r.out, "waiting for another runner, with %d jobs left\n", len(busy))
 		}
 		waiting = busy
