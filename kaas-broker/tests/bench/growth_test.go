@@ -58,11 +58,10 @@ func TestEveryAPIAndCommandHasAGrowthRow(t *testing.T) {
 	if len(wanted) == 0 {
 		t.Fatal("the reference lists no API")
 	}
-	for _, command := range cli.NewCommand().Commands() {
-		for _, verb := range command.Commands() {
-			wanted = append(wanted, verb.CommandPath())
-		}
-		if !command.HasSubCommands() && !command.Hidden {
+	for commands := cli.NewCommand().Commands(); len(commands) > 0; commands = commands[1:] {
+		if command := commands[0]; command.HasAvailableSubCommands() {
+			commands = slices.Concat(commands, command.Commands())
+		} else if !command.Hidden {
 			wanted = append(wanted, command.CommandPath())
 		}
 	}
