@@ -156,13 +156,12 @@ func (g *growthRun) record(ctx context.Context, v *inventory, r growthRow, large
 // measure returns the median cost of several periods, because a garbage collection or the background
 // work for an earlier row can multiply the cost of one.
 func (g *growthRun) measure(ctx context.Context, v *inventory, r growthRow) (growthCost, error) {
-	began := time.Now()
 	first, err := meanCost(ctx, v, r, 0)
-	if err != nil || time.Since(began) > growthLimit {
+	if err != nil || first.CPU > milliseconds(growthLimit) {
 		return first, err // warming up would make no difference
 	}
 	var costs []growthCost
-	for began = time.Now(); len(costs) < growthPeriods && time.Since(began) < growthLimit; {
+	for began := time.Now(); len(costs) < growthPeriods && time.Since(began) < growthLimit; {
 		cost, err := meanCost(ctx, v, r, g.period)
 		if err != nil {
 			return growthCost{}, err
