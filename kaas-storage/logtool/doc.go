@@ -6,7 +6,8 @@
 // [Inspect] describes a log's directory: its claims, manifest, segments and producers.
 // [Inspection.Verify] reads the whole log and reports damage, and [Inspection.Batches] yields the
 // batches of a segment. [ReadDirState], [ReadMirrorState], [ReadRemoteState] and [BoundJournal]
-// read less. None of them changes a file or disturbs the log's writer.
+// read less. None of them changes a file or disturbs the log's writer. On a file server, [ReadOnce]
+// saves a third of a verification's calls.
 //
 // A repair fences the writer, so it is a takeover: see [storage.WithRepair] and [storage.Repair].
 //
