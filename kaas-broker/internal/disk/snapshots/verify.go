@@ -115,6 +115,9 @@ func (c *partitionCheck) run(ctx context.Context, s *Snapshot, meter *Meter) err
 		return c.note(c.partition.path(), err)
 	}
 	defer dir.Close()
+	if len(c.chosen) > 0 {
+		dir = logtool.ReadOnce(dir)
+	}
 	for _, f := range c.partition.Files {
 		if err := c.note(f.Name, f.Check(dir)); err != nil {
 			return err
