@@ -14,7 +14,7 @@ import (
 
 // sell is the code of README.md.
 func sell(ctx context.Context, disk vfs.FS) (err error) {
-	log, err := storage.OpenLog(ctx, disk, "orders") // made if it never was, else taken over
+	log, err := storage.OpenLog(ctx, disk, "orders") // creates the log, or fences its previous writer
 	if err != nil {
 		return err
 	}
