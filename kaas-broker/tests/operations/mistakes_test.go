@@ -21,8 +21,9 @@ func finds(t *testing.T, features []string, mistakes map[string]bubble.Change) {
 func TestRestoreMistakesAreFound(t *testing.T) {
 	bubble.Finds(t, seedsPerChange, map[string]bubble.Change{
 		"a deleted topic ignores the remote delay": {
-			File: internal + "cluster/control/remote.go",
-			Old:  "Duration: t.Config.RemoteStorage.DeleteDelay,",
+			File: internal + "metadata/metastore/purge.go",
+			Old:  "return d.Duration()",
+			New:  "return 0",
 		},
 		"a clone aborts a decided commit": {
 			File: internal + "cluster/snapshot/clonebuilder.go",
