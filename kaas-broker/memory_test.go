@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/rs/zerolog"
 
@@ -28,8 +29,11 @@ func (f *fixture) shortagesAtStart(limit int64) (states []string) {
 	})
 	f.adjust = func(_ *testcluster.Process, o *broker.Options) { o.Logger = zerolog.New(f.Output()).Hook(hook) }
 	must.Succeed(f.t, f.Process(1).Stop())
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(limit))
-	f.open(func() *testcluster.Process { return f.StartBroker(1) })
+	func() {
+		defer debug.SetMemoryLimit(debug.SetMemoryLimit(limit))
+		f.open(func() *testcluster.Process { return f.StartBroker(1) })
+	}()
+	time.Sleep(5 * time.Second) // it learns its partitions while it runs
 	mu.Lock()
 	defer mu.Unlock()
 	return slices.Clone(logged)
