@@ -208,7 +208,7 @@ func (p *Partition) searchBatch(ctx context.Context, s *segment.Segment, file vf
 			}
 			var b batch.Batch
 			if b, failed = readBatch(s, file, position, make([]byte, size)); failed == nil {
-				found, damage, exceeded = p.searchWithin(b, memory, ms, limit)
+				found, exceeded, damage = p.searchWithin(b, memory, ms, limit)
 			}
 			return exceeded
 		})
@@ -238,7 +238,7 @@ func readBatch(s *segment.Segment, file vfs.File, position int64, data []byte) (
 // decodeAndSearch is searchWithin with memory from Options.Decompress, whose error is err.
 func (p *Partition) decodeAndSearch(ctx context.Context, b batch.Batch, ms, limit int64) (found TimestampOffset, damage, err error) {
 	err = p.engine.options.decompress(ctx, b, func(memory batch.Limit) (exceeded bool) {
-		found, damage, exceeded = p.searchWithin(b, memory, ms, limit)
+		found, exceeded, damage = p.searchWithin(b, memory, ms, limit)
 		return exceeded
 	})
 	if err != nil {
@@ -249,12 +249,12 @@ func (p *Partition) decodeAndSearch(ctx context.Context, b batch.Batch, ms, limi
 
 // searchWithin is searchRecords. A batch that cannot be decoded is damage only if its checksum is wrong.
 // Otherwise it is stored as its producer sent it.
-func (p *Partition) searchWithin(b batch.Batch, memory batch.Limit, ms, limit int64) (_ TimestampOffset, damage error, exceeded bool) {
+func (p *Partition) searchWithin(b batch.Batch, memory batch.Limit, ms, limit int64) (_ TimestampOffset, exceeded bool, damage error) {
 	found, err := p.searchRecords(b, memory, ms, limit)
 	if err != nil && !b.ValidCRC() {
-		return noRecord, err, false
+		return noRecord, false, err
 	}
-	return found, nil, errors.Is(err, batch.ErrDecompressedSize)
+	return found, errors.Is(err, batch.ErrDecompressedSize), nil
 }
 
 // searchRecords returns the batch's first record whose timestamp is ms or later, from the log start

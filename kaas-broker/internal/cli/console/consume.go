@@ -66,7 +66,7 @@ type Consumption struct {
 	// partition.
 	Print func(records []*kgo.Record) error
 
-	skipped *atomic.Bool // see warnOfSkipped
+	skipped *atomic.Bool // see warnOfSkippedf
 	// cutShort says that an open transaction has moved an end of UntilEnd back.
 	cutShort bool
 }
@@ -75,8 +75,8 @@ type Consumption struct {
 // A warning has named them.
 var ErrSkipped = errors.New("records were skipped, as the warnings say")
 
-// warnOfSkipped is the warning that makes Consume return ErrSkipped.
-func (c *Consumption) warnOfSkipped(format string, args ...any) {
+// warnOfSkippedf is the warning that makes Consume return ErrSkipped.
+func (c *Consumption) warnOfSkippedf(format string, args ...any) {
 	c.skipped.Store(true)
 	c.Notice("warning: " + fmt.Sprintf(format, args...))
 }
@@ -102,7 +102,7 @@ func Consume(ctx context.Context, consumption *Consumption) (count int, err erro
 		if !errors.Is(err, errRecreated) || c.UntilEnd {
 			return count, err
 		}
-		c.warnOfSkipped("%v; continuing with the new topic", err)
+		c.warnOfSkippedf("%v; continuing with the new topic", err)
 		c.Start, c.Last, c.Since = kgo.NewOffset().AtStart(), 0, time.Time{}
 		if c.MaxMessages > 0 {
 			c.MaxMessages -= read
@@ -220,7 +220,7 @@ func (c *Consumption) unlessInterrupted(ctx context.Context, err error) error {
 // warnOfUnread is for a consumer that stops unfinished. One whose output is closed has printed all that was wanted.
 func (c *Consumption) warnOfUnread(ctx context.Context) {
 	if c.UntilEnd && !errors.Is(context.Cause(ctx), syscall.EPIPE) {
-		c.warnOfSkipped("stopped before the end of the topic, so records may be left unread")
+		c.warnOfSkippedf("stopped before the end of the topic, so records may be left unread")
 	}
 }
 

@@ -55,10 +55,10 @@ func (d *deletions) check(partition int32, next int64) {
 	switch next = max(next, d.reported[partition]); {
 	case d.ctx.Err() != nil, d.ends != nil && next >= d.ends.spans[partition].end:
 	case !found || start.Err != nil:
-		c.warnOfSkipped("partition %d: the records from offset %d on may have been deleted before they were read", partition, next)
+		c.warnOfSkippedf("partition %d: the records from offset %d on may have been deleted before they were read", partition, next)
 	case start.Offset > next:
 		d.reported[partition] = start.Offset
-		c.warnOfSkipped("partition %d: offsets %d to %d were deleted before they were read", partition, next, start.Offset-1)
+		c.warnOfSkippedf("partition %d: offsets %d to %d were deleted before they were read", partition, next, start.Offset-1)
 	}
 }
 
@@ -70,7 +70,7 @@ func (r *reader) awaitTopic(ctx context.Context) error {
 		return nil
 	}
 	if found.missing {
-		r.consumption.warnOfSkipped("topic %s was deleted, with any records that were not read", r.topic)
+		r.consumption.warnOfSkippedf("topic %s was deleted, with any records that were not read", r.topic)
 	}
 	return r.scout.await(ctx, false)
 }

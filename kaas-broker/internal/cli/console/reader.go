@@ -98,7 +98,7 @@ func (r *reader) explainIdle(ctx context.Context) {
 	c := r.consumption
 	switch found := r.scout.look(ctx, false); {
 	case found != nil:
-		c.warnOfSkipped("records may be left unread: %s", found.text)
+		c.warnOfSkippedf("records may be left unread: %s", found.text)
 	case c.UntilEnd:
 		if !r.finished() {
 			c.warnOfUnread(ctx)
@@ -157,7 +157,7 @@ func (r *reader) poll(ctx context.Context, wait time.Duration) (came bool, err e
 		var loss *kgo.ErrDataLoss
 		switch {
 		case errors.As(failure.Err, &loss):
-			c.warnOfSkipped("%v", failure.Err)
+			c.warnOfSkippedf("%v", failure.Err)
 		case errors.Is(failure.Err, kerr.KafkaStorageError):
 			if !r.unavailable[failure.Partition] {
 				r.unavailable[failure.Partition] = true
