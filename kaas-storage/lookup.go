@@ -202,10 +202,9 @@ func (p *Partition) searchBatch(ctx context.Context, s *segment.Segment, file vf
 		}
 		found, damage, failed = p.decodeAndSearch(ctx, b, ms, limit)
 	} else {
+		// A batch that exceeds the largest reservation is read all the same, as its append was. It then
+		// has all of that memory, so no second one is read meanwhile.
 		err := p.engine.options.Decompress(ctx, header, func(memory batch.Limit) (exceeded bool) {
-			if int64(memory) < min(size, int64(batch.DefaultLimit)) {
-				return true
-			}
 			var b batch.Batch
 			if b, failed = readBatch(s, file, position, make([]byte, size)); failed == nil {
 				found, exceeded, damage = p.searchWithin(b, memory, ms, limit)

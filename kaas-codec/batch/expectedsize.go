@@ -16,12 +16,24 @@ const (
 
 // ExpectedSize returns how many bytes the records take at most after decompression, by the headers of
 // their codec. It decompresses nothing, and may be asked of any bytes. The headers can be wrong, so
-// pass the result as a [Limit] where it matters.
+// pass the result as a [Limit] where it matters. For only the header of a compressed batch, it guesses.
 func (b Batch) ExpectedSize() int {
 	if len(b) < HeaderSize || magicOf(b) != magicV2 {
 		return max(usualRatio*len(b), minBuffer)
 	}
+	if len(b) == HeaderSize {
+		return b.expectedByLength()
+	}
 	return expectedSize(b.records(), b.Compression())
+}
+
+// expectedByLength is ExpectedSize for a header without its records.
+func (b Batch) expectedByLength() int {
+	size := int64(b.int32At(lengthAt)) + lengthOverhead - HeaderSize
+	if b.Compression() != None {
+		size *= usualRatio
+	}
+	return int(max(min(size, int64(DefaultLimit)), minBuffer))
 }
 
 func expectedSize(src []byte, codec Compression) int {

@@ -59,14 +59,16 @@ func TestBatchWithoutMemoryFailsSearchesAndCompaction(t *testing.T) {
 	}
 }
 
+// A broker accepts an uncompressed batch that exceeds its memory for decompression.
 func TestLargeBatchIsSearchedWithinAReservation(t *testing.T) {
 	const valueBytes = 2 << 20
-	errShort, memory := errors.New("short of memory"), batch.Limit(valueBytes)
+	var wanted []int
 	b := newBench(t, vfs.NewMem(64<<20), storage.Options{
 		RetentionInterval: -1,
-		Decompress: func(_ context.Context, _ batch.Batch, decode func(batch.Limit) bool) error {
-			if decode(memory) {
-				return errShort
+		Decompress: func(_ context.Context, header batch.Batch, decode func(batch.Limit) bool) error {
+			wanted = append(wanted, header.ExpectedSize())
+			if decode(valueBytes) {
+				return errors.New("short of memory")
 			}
 			return nil
 		},
@@ -79,11 +81,10 @@ func TestLargeBatchIsSearchedWithinAReservation(t *testing.T) {
 	must.Succeed(t, err)
 	appendDurable(t, p, large)
 
-	if _, err := p.OffsetForTimestamp(t.Context(), 950, math.MaxInt64); !errors.Is(err, errShort) {
-		t.Errorf("search: %v", err)
-	}
-	memory = batch.Limit(len(large))
 	if found, err := p.OffsetForTimestamp(t.Context(), 950, math.MaxInt64); err != nil || found.Offset != 1 {
-		t.Errorf("search with memory: %+v, %v", found, err)
+		t.Errorf("search: %+v, %v", found, err)
+	}
+	if len(wanted) != 1 || wanted[0] != large.ExpectedSize() {
+		t.Errorf("the search has reserved %v bytes, want %d", wanted, large.ExpectedSize())
 	}
 }
