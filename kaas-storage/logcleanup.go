@@ -152,7 +152,7 @@ func (l *Log) compactBeforeClose(ctx context.Context) {
 	switch {
 	case l.compacts && p.Config().Compact:
 		compact = l.compactIfDue
-	case len(findMergeable(*p.segments.Load(), p.Config())) > 0:
+	case p.mayMerge():
 		compact = l.mergeIfDue
 	default:
 		return

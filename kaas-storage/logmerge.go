@@ -51,9 +51,9 @@ func (l *Log) mergeIfDue(ctx context.Context) error {
 func findMergeable(segments []*segment.Segment, c Config) []*segment.Segment {
 	for len(segments) >= minMergeInputs {
 		fitting := groupSize(segments, min(c.SegmentBytes, maxMergeOutput))
-		period := retentionPeriod(segments[0], c)
+		period := retentionPeriodOf(segments[0], c)
 		n := 0
-		for n < fitting && segments[n].Committed.Load() <= maxMergeInput && retentionPeriod(segments[n], c) <= period {
+		for n < fitting && segments[n].Committed.Load() <= maxMergeInput && period.covers(retentionPeriodOf(segments[n], c)) {
 			n++
 		}
 		if n >= minMergeInputs {
@@ -64,20 +64,40 @@ func findMergeable(segments []*segment.Segment, c Config) []*segment.Segment {
 	return nil
 }
 
-// retentionPeriod numbers the interval of Config.SegmentAge in which a segment's newest record lies.
+// retentionPeriod is the interval of Config.SegmentAge in which a segment's newest record lies.
 // The intervals are fixed, because a limit from the first input's age would move with each merge of
 // an earlier output, and its oldest records would never expire. Without retention by age there is
 // only one interval.
-func retentionPeriod(s *segment.Segment, c Config) int64 {
+type retentionPeriod struct {
+	number int64
+	// untimed means that no record has a timestamp, so the segment expires by the time of its last
+	// write. It would lose that time in a merge with records that have timestamps.
+	untimed bool
+}
+
+func retentionPeriodOf(s *segment.Segment, c Config) retentionPeriod {
 	if !c.Delete || c.RetentionAge < 0 {
-		return 0
+		return retentionPeriod{}
 	}
+	length := max(c.SegmentAge, time.Millisecond).Milliseconds()
 	row := s.Row()
-	newest := row.Modified
-	if row.Timestamp != nil && *row.Timestamp >= 0 {
-		newest = *row.Timestamp
+	if row.Timestamp == nil || *row.Timestamp < 0 {
+		return retentionPeriod{number: row.Modified / length, untimed: true}
 	}
-	return newest / max(c.SegmentAge, time.Millisecond).Milliseconds()
+	return retentionPeriod{number: *row.Timestamp / length}
+}
+
+// covers reports whether a later segment may expire with one of this period.
+func (p retentionPeriod) covers(later retentionPeriod) bool {
+	return later.untimed == p.untimed && later.number <= p.number
+}
+
+// mayMerge reports whether mergeIfDue is worth a checkpoint. It leaves out the last segment, which
+// appends may still change.
+func (p *Partition) mayMerge() bool {
+	segments := *p.segments.Load()
+	closed := segments[:max(len(segments)-1, 0)]
+	return len(findMergeable(closed, p.Config())) > 0
 }
 
 // prepareMerge takes the place of prepare and survey. No key is seen, and no record is dropped, so

@@ -139,6 +139,21 @@ func TestMergedSegmentsKeepTheirLimits(t *testing.T) {
 		}
 		must.Succeed(t, checkOffsets(t.Context(), disk, m.LogStart, 2*runsPerAge))
 	})
+	inBubble(t, "without a timestamp", func(t *testing.T) {
+		disk := vfs.NewMem(0)
+		// The first record expires by the time of its write, and keeps the old ones after it.
+		times := append([]time.Time{time.UnixMilli(-5)}, slices.Repeat([]time.Time{time.UnixMilli(5)}, 2*runsBeforeMerge)...)
+		for offset, timestamp := range times {
+			log := openLog(t, disk, storage.WithRetention(time.Hour, 0))
+			record := keyValue("k", int64(offset))
+			record.Timestamp = timestamp
+			_, err := log.Append(t.Context(), record)
+			must.Succeed(t, errors.Join(err, log.Close(t.Context())))
+		}
+		if m := storedManifest(t, disk); m.LogStart != 0 || len(m.Compacted) == 0 {
+			t.Errorf("the log starts at %d, with %d merged segments", m.LogStart, len(m.Compacted))
+		}
+	})
 	inBubble(t, "switched off", func(t *testing.T) {
 		disk := vfs.NewMem(0)
 		runOften(t, disk, 2*runsBeforeMerge, 0, storage.WithOptions(storage.Options{CompactionInterval: -1}))
