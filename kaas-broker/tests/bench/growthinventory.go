@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	inventoryPartitions = 2
+	inventoryPartitions = 1
 	// inventoryStep is how many items one request creates.
 	inventoryStep = 100
 	// linesPerTopic is how many lines the console's input has for each topic of the inventory.
