@@ -27,7 +27,7 @@ const (
 )
 
 // inventory is a broker or a cluster with a number of items. Each item is a name, which a topic with a
-// record in each partition, a group with its offsets, a transactional id, a user, two ACLs and a quota share.
+// record, a group with its offset, a transactional id, a user, two ACLs and a quota share.
 type inventory struct {
 	cluster
 

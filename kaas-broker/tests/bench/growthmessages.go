@@ -5,6 +5,7 @@ package main
 import (
 	"crypto/pbkdf2"
 	"crypto/sha256"
+	"math"
 	"strings"
 	"time"
 
@@ -153,6 +154,13 @@ func listOffsetsAt(timestamp int64) requestOf {
 			return kmsg.ListOffsetsRequestTopic{Topic: name, Partitions: partitions}
 		})}
 	}
+}
+
+// listOffsetsByNewTime asks for an earlier time in each request, because a partition of kaas remembers
+// its last search.
+func listOffsetsByNewTime(v *inventory, names []string) kmsg.Request {
+	v.serial++
+	return listOffsetsAt(math.MaxInt32-int64(v.serial))(v, names)
 }
 
 func offsetForLeaderEpochOf(_ *inventory, names []string) kmsg.Request {

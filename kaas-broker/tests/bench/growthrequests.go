@@ -48,7 +48,7 @@ func readingRequests() []growthRow {
 		oneAndAll("DescribeProducers", describeProducersOf),
 		oneAndAll("Fetch", fetchOf),
 		oneAndAll("ListOffsets, latest", listOffsetsAt(-1)),
-		oneAndAll("ListOffsets, by time", listOffsetsAt(1)),
+		oneAndAll("ListOffsets, by time", listOffsetsByNewTime),
 		oneAndAll("ListOffsets, largest timestamp", listOffsetsAt(-3)),
 		oneAndAll("OffsetForLeaderEpoch", offsetForLeaderEpochOf),
 		oneAndAll("FindCoordinator", findCoordinatorOf),
