@@ -21,8 +21,7 @@ const JournalDir = journal.Dir
 // JournalOptions tune the journal, which Engine.EnableJournal switches on. The zero value has the
 // defaults.
 type JournalOptions struct {
-	// MaxBytes is the size of a journal at which commits bypass it. Zero means 128 MiB, and on a local
-	// disk up to 1 GiB while many partitions get large batches.
+	// MaxBytes is the size of a journal at which commits bypass it. Zero means 128 MiB.
 	MaxBytes int64
 	// FileBytes is the size of one journal file. Zero means an eighth of MaxBytes. On a file server, a
 	// short journal has smaller files.
@@ -46,14 +45,11 @@ type JournalOptions struct {
 	// path below TakeOptions.JournalRoot. While such a directory is missing, a sweep keeps the journals
 	// with its records. nil: a missing directory was deleted.
 	Expected func(volume, partition string) bool
-
-	localBytes int64 // the size to which a journal on a local disk may grow
 }
 
 // These are the defaults of JournalOptions, and the limit of its FileBytes.
 const (
 	defaultJournalBytes      = 128 << 20
-	defaultLocalJournalBytes = 1 << 30
 	defaultJournalGroupBytes = 32 << 10
 	// defaultJournalFiles is how many files of the default size fit into MaxBytes.
 	defaultJournalFiles = 8
@@ -65,7 +61,6 @@ const (
 func (o JournalOptions) withDefaults() JournalOptions {
 	if o.MaxBytes <= 0 {
 		o.MaxBytes = defaultJournalBytes
-		o.localBytes = defaultLocalJournalBytes
 	}
 	if o.FileBytes <= 0 {
 		o.FileBytes = o.MaxBytes / defaultJournalFiles

@@ -172,17 +172,13 @@ func (h *journalSet) create(owner string) (*ownJournal, error) {
 	}
 	defer root.Close()
 	o := h.engine.options
-	options := journal.Options{
+	w, err := journal.Create(root, owner, journal.Options{
 		FileBytes: o.Journal.FileBytes, MaxBytes: o.Journal.MaxBytes, Interval: o.CommitInterval, Deadline: o.journalDeadline(),
 		Overlap:       func() bool { return h.engine.mayOverlap(h.Volume) },
 		TrimEarly:     !h.Volume.Local,
 		RecordLengths: h.engine.buffersOn(h.Volume),
 		Observer:      journalObserver{h.engine, h.Volume, volumeAttribute(h.Volume)},
-	}
-	if h.Volume.Local {
-		options.GrowTo = o.Journal.localBytes
-	}
-	w, err := journal.Create(root, owner, options)
+	})
 	if err != nil {
 		return nil, err
 	}

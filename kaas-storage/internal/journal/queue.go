@@ -29,7 +29,7 @@ type entries struct {
 
 // Append copies batches into an entry of the next commit; e.Batches is not used. source must have
 // written them to its segment, or to that segment's write buffer. It returns that commit, or nil if
-// the entry is too large, or the journal is closed or has reached its largest size.
+// the entry is too large, or the journal is closed or has reached Options.MaxBytes.
 //
 // It waits while that commit is full, in arrival order. A full commit has at least largeCommit
 // bytes, so the wait is at most one write for each largeCommit bytes that are ahead, and one more.
@@ -47,7 +47,7 @@ func (w *Writer) Append(source Source, e Entry, batches [][]byte) *Commit {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.ctx.Err() != nil || w.size >= w.maxBytesLocked() {
+	if w.ctx.Err() != nil || w.size >= w.options.MaxBytes {
 		w.capacity.Release(weight)
 		return nil
 	}
@@ -59,7 +59,6 @@ func (w *Writer) Append(source Source, e Entry, batches [][]byte) *Commit {
 	e.CommitOffset = uint32(len(c.data))
 	c.data = appendEntry(c.data, e, batches)
 	c.ends[source] = e.End
-	c.count++
 	c.weight += weight
 	// This tells Run not to wait for Options.Interval. Every send is under mu, so it cannot block.
 	if c.weight >= largeCommit && len(w.large) == 0 {

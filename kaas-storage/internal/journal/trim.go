@@ -26,9 +26,6 @@ import (
 //	yes        up to 64                      16 MiB          21.3 MiB
 //	yes        192                           48 MiB          64 MiB
 //	yes        384 or more                   96 MiB          128 MiB
-//
-// Options.GrowTo raises MaxBytes where a sync would otherwise cover only a few entries; see
-// maxBytesLocked.
 const (
 	// maxTrimSyncs is how many segments are synced at once when the journal is full.
 	maxTrimSyncs = 32
@@ -41,15 +38,12 @@ const (
 	headroomParts = 4
 	// With Options.TrimEarly, a file is finished at 1/fileParts of the journal's size.
 	fileParts = 4
-	// With Options.GrowTo, the journal may hold this many entries for each partition.
-	entriesPerSource = 64
 )
 
 // liveFile is a file that has not been trimmed.
 type liveFile struct {
 	number   int64
 	size     int64
-	count    int64            // of its entries
 	ends     map[Source]int64 // the offset after each partition's last entry
 	finished bool             // nothing more is appended, so ends can be read without the mutex
 }
@@ -132,17 +126,8 @@ func (w *Writer) trimOldest() bool {
 	// w.sources has each partition's last finished file. Those that have no entry in a later one
 	// stop counting for parallelSyncs.
 	maps.DeleteFunc(w.sources, func(_ Source, last int64) bool { return last == file.number })
-	w.count -= file.count
 	w.resizeLocked(-file.size)
 	return true
-}
-
-// maxBytesLocked returns the size from which Append refuses. It grows by entries and not by bytes,
-// because a takeover needs memory for each entry: a journal of small entries stays at MaxBytes.
-func (w *Writer) maxBytesLocked() int64 {
-	meanEntry := w.size / max(w.count, 1)
-	wanted := int64(len(w.sources)) * entriesPerSource * meanEntry
-	return max(w.options.MaxBytes, min(wanted, w.options.GrowTo))
 }
 
 // fileBytesLocked returns the size at which the current file is finished. With Options.TrimEarly, a
@@ -162,7 +147,7 @@ func (w *Writer) fileBytesLocked() int64 {
 func (w *Writer) parallelSyncs() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	limit := w.maxBytesLocked()
+	limit := w.options.MaxBytes
 	if w.options.TrimEarly {
 		// The limit is lowered so that its headroom, and thus the syncs, start at the size begin.
 		begin := max(int64(len(w.sources))*trimPerSource, minTrimBytes)

@@ -36,8 +36,6 @@ type Options struct {
 	// TrimEarly keeps a journal of few partitions well below MaxBytes, because each surviving broker
 	// reads it when its owner fails.
 	TrimEarly bool
-	// GrowTo is the size up to which large entries of many partitions raise MaxBytes.
-	GrowTo int64
 }
 
 // Observer learns what a Writer does. Its methods must not block.
@@ -101,9 +99,8 @@ type Writer struct {
 	spare   spareEntries // the memory of stored commits, for reuse
 	files   []*liveFile  // those that are not yet trimmed, oldest first
 	size    int64        // in bytes, of the entries in files
-	count   int64        // of the entries in files
-	// sources has the number of the last finished file with an entry of each partition. The number
-	// of these partitions decides when trimming begins.
+	// sources has the number of the last finished file with an entry of each partition. With
+	// Options.TrimEarly, the number of these partitions decides when trimming begins.
 	sources  map[Source]int64
 	checks   checks // numbers the claim checks, so that partitions can share them
 	trimming bool   // a goroutine is removing files
@@ -115,7 +112,6 @@ type Commit struct {
 	entries // until they are stored
 
 	writer  *Writer
-	count   int64         // of its entries
 	weight  int64         // the part of Writer.capacity that its entries have taken
 	durable chan struct{} // closed when the commit is acknowledged
 
@@ -334,8 +330,6 @@ func (w *Writer) account(c *Commit) {
 		file.ends[source] = end
 	}
 	file.size += int64(len(c.data))
-	file.count += c.count
-	w.count += c.count
 	w.resizeLocked(int64(len(c.data)))
 }
 

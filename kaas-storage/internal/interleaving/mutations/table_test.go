@@ -106,7 +106,7 @@ var trimming = []mutation{
 	one("a segment with unsynced bytes is closed", "TestFailedWriteBackIsNoticed",
 		engine+"commitwrite.go", "g.segment.Pinned = true\n\t\tpinned = true", ""),
 	one("the journal has no size limit", "TestFullJournalCommitsDirectly",
-		journal+"queue.go", " || w.size >= w.maxBytesLocked()", ""),
+		journal+"queue.go", " || w.size >= w.options.MaxBytes", ""),
 	one("journaled bytes count once against free space", "TestJournaledBytesCountAgainstFreeSpace",
 		engine+"internal/volume/space.go", "usage.Free - s.Journaled.Load()", "usage.Free"),
 	one("the journal is not trimmed near the floor", "TestJournalIsEmptiedNearTheFloor",

@@ -339,7 +339,7 @@
     - name: kaas.storage.journal.size
       attributes: [volume]
       advice: >-
-        Stuck at 128 MiB on a file server: segments are synced too slowly, and commits take the direct path.
+        Stuck at 128 MiB: segments are synced too slowly, and commits take the direct path.
     - name: kaas.storage.journal.closed
       attributes: [volume]
       advice: >-
