@@ -3,14 +3,14 @@ module github.com/kaas-rs/kaas/kaas-broker/cmd/kaas
 go 1.27.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270108172537-1ee017256932
-	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20270108172537-1ee017256932
-	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270108172537-1ee017256932
-	github.com/kaas-rs/kaas/kaas-k8s v0.0.0-20270108172537-1ee017256932
-	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270108172537-1ee017256932
-	github.com/kaas-rs/kaas/kaas-s3 v0.0.0-20270108172537-1ee017256932
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270108172537-1ee017256932
-	github.com/kaas-rs/kaas/kaas-telemetry v0.0.0-20270108172537-1ee017256932
+	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270108205201-eca5627382eb
+	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20270108205201-eca5627382eb
+	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270108205201-eca5627382eb
+	github.com/kaas-rs/kaas/kaas-k8s v0.0.0-20270108205201-eca5627382eb
+	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270108205201-eca5627382eb
+	github.com/kaas-rs/kaas/kaas-s3 v0.0.0-20270108205201-eca5627382eb
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270108205201-eca5627382eb
+	github.com/kaas-rs/kaas/kaas-telemetry v0.0.0-20270108205201-eca5627382eb
 	github.com/rs/zerolog v1.36.0
 	github.com/twmb/franz-go v1.22.6
 	github.com/twmb/franz-go/pkg/kmsg v1.15.3
@@ -26,24 +26,24 @@ require (
 	connectrpc.com/connect v1.21.1 // indirect
 	connectrpc.com/grpcreflect v1.3.1 // indirect
 	github.com/agnivade/levenshtein v1.2.2 // indirect
-	github.com/aws/aws-sdk-go-v2 v1.52.1 // indirect
-	github.com/aws/aws-sdk-go-v2/aws/protocol/eventstream v1.8.5 // indirect
+	github.com/aws/aws-sdk-go-v2 v1.52.2 // indirect
+	github.com/aws/aws-sdk-go-v2/aws/protocol/eventstream v1.8.7 // indirect
 	github.com/aws/aws-sdk-go-v2/config v1.34.9 // indirect
 	github.com/aws/aws-sdk-go-v2/credentials v1.22.9 // indirect
-	github.com/aws/aws-sdk-go-v2/feature/ec2/imds v1.20.23 // indirect
-	github.com/aws/aws-sdk-go-v2/internal/configsources v1.5.26 // indirect
-	github.com/aws/aws-sdk-go-v2/internal/endpoints/v2 v2.8.26 // indirect
-	github.com/aws/aws-sdk-go-v2/internal/v4a v1.5.26 // indirect
-	github.com/aws/aws-sdk-go-v2/service/internal/accept-encoding v1.13.36 // indirect
-	github.com/aws/aws-sdk-go-v2/service/internal/checksum v1.11.26 // indirect
-	github.com/aws/aws-sdk-go-v2/service/internal/presigned-url v1.14.26 // indirect
-	github.com/aws/aws-sdk-go-v2/service/internal/s3shared v1.21.7 // indirect
-	github.com/aws/aws-sdk-go-v2/service/s3 v1.119.8 // indirect
+	github.com/aws/aws-sdk-go-v2/feature/ec2/imds v1.20.24 // indirect
+	github.com/aws/aws-sdk-go-v2/internal/configsources v1.5.27 // indirect
+	github.com/aws/aws-sdk-go-v2/internal/endpoints/v2 v2.8.27 // indirect
+	github.com/aws/aws-sdk-go-v2/internal/v4a v1.5.27 // indirect
+	github.com/aws/aws-sdk-go-v2/service/internal/accept-encoding v1.13.37 // indirect
+	github.com/aws/aws-sdk-go-v2/service/internal/checksum v1.11.28 // indirect
+	github.com/aws/aws-sdk-go-v2/service/internal/presigned-url v1.14.27 // indirect
+	github.com/aws/aws-sdk-go-v2/service/internal/s3shared v1.21.9 // indirect
+	github.com/aws/aws-sdk-go-v2/service/s3 v1.119.10 // indirect
 	github.com/aws/aws-sdk-go-v2/service/signin v1.16.9 // indirect
 	github.com/aws/aws-sdk-go-v2/service/sso v1.41.9 // indirect
 	github.com/aws/aws-sdk-go-v2/service/ssooidc v1.46.9 // indirect
 	github.com/aws/aws-sdk-go-v2/service/sts v1.57.9 // indirect
-	github.com/aws/smithy-go v1.35.0 // indirect
+	github.com/aws/smithy-go v1.35.1 // indirect
 	github.com/beorn7/perks v1.0.1 // indirect
 	github.com/cenkalti/backoff/v7 v7.0.3 // indirect
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
@@ -73,9 +73,9 @@ require (
 	github.com/grpc-ecosystem/grpc-gateway/v2 v2.34.0 // indirect
 	github.com/inconshreveable/mousetrap v1.1.0 // indirect
 	github.com/json-iterator/go v1.1.12 // indirect
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270108172537-1ee017256932 // indirect
-	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20270108172537-1ee017256932 // indirect
-	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20270108172537-1ee017256932 // indirect
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270108205201-eca5627382eb // indirect
+	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20270108205201-eca5627382eb // indirect
+	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20270108205201-eca5627382eb // indirect
 	github.com/klauspost/compress v1.21.1 // indirect
 	github.com/mattn/go-colorable v0.1.16 // indirect
 	github.com/mattn/go-isatty v0.0.20 // indirect
@@ -93,7 +93,7 @@ require (
 	github.com/prometheus/procfs v0.23.0 // indirect
 	github.com/spf13/cobra v1.10.2 // indirect
 	github.com/spf13/pflag v1.1.0 // indirect
-	github.com/twmb/franz-go/pkg/kadm v1.20.1 // indirect
+	github.com/twmb/franz-go/pkg/kadm v1.20.2 // indirect
 	github.com/x448/float16 v0.8.4 // indirect
 	github.com/youmark/pkcs8 v0.0.0-20240726163527-a2c0da244d78 // indirect
 	go.opentelemetry.io/auto/sdk v1.2.2 // indirect
