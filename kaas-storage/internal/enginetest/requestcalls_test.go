@@ -95,7 +95,7 @@ func TestCallsOfAVerification(t *testing.T) {
 			server := fileserver.New(fileserver.Policy{OldPage: func() bool { return false }}) // has a vfs.Cache
 			b := newJournalBroker(t, server, "a", storage.Options{})
 			p := b.take("p0")
-		synctest.Wait() // the removal of garbage closes the directory
+			synctest.Wait() // the removal of garbage closes the directory
 			appendDurable(t, p, records(t, strings.Repeat("x", c.valueBytes), 1, 1))
 			must.Succeed(t, p.Handover(t.Context()))
 			advance(time.Minute)
