@@ -46,7 +46,7 @@ func (c *fetchCall) readConverted(ctx context.Context, row *fetchRow, wanted *fe
 // A truncated first batch is returned unchanged: its first fields have the same layout in all
 // formats, so the client sees a message that exceeds its limit, and raises the limit.
 func (c *fetchCall) convertDown(ctx context.Context, levels batch.Levels, data []byte, magic int8, from int64) (converted []byte, next int64, err error) {
-	whole, largestSize := 0, 0
+	var whole, largestSize int
 	var largest batch.Batch // of the compressed ones, after decompression
 	for rest := data; len(rest) > 0; {
 		b, after, err := batch.Next(rest)
@@ -64,11 +64,13 @@ func (c *fetchCall) convertDown(ctx context.Context, levels batch.Levels, data [
 		}
 		if b.Compression() != batch.None {
 			if size := b.ExpectedSize(); size > largestSize {
-				largest, largestSize = b, size
+				largest = b
+				largestSize = size
 			}
 		}
 		next = b.LastOffset() + 1
-		whole, rest = whole+len(b), after
+		whole += len(b)
+		rest = after
 	}
 	convert := func(limit batch.Limit) bool {
 		converted, err = levels.DownConvertFrom(data[:whole], magic, from, c.handlers.DecodeCounters, limit)
