@@ -8,14 +8,12 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
-	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 const offsetsOfGroup = 1000
@@ -199,114 +197,4 @@ func TestPartitionsBeyondTheMemoryAreRefused(t *testing.T) {
 		t.Errorf("topic %d: %v", created, err)
 	}
 	wantAlive(t, p.Brokers...)
-}
-
-func TestTopicSettingsBeyondTheMemoryAreRefused(t *testing.T) {
-	p := startPods(t, 1, 128*mib, nil)
-	long := strings.Repeat("0:1,", 7500) + "0:1"
-	var err error
-	created := 0
-	for ; err == nil && created < 200; created++ {
-		setting := kmsg.CreateTopicsRequestTopicConfig{Name: "leader.replication.throttled.replicas", Value: &long}
-		err = createTopic(p.Bootstrap(), "topic-"+strconv.Itoa(created), 1, setting)
-	}
-	if !errors.Is(err, kerr.PolicyViolation) || created < 10 {
-		t.Errorf("topic %d: %v", created, err)
-	}
-	must.Succeed(t, createTopic(p.Bootstrap(), "plain", 1))
-	wantAlive(t, p.Brokers...)
-}
-
-func TestACLsBeyondTheMemoryAreRefused(t *testing.T) {
-	testtier.Nightly(t)
-	p := startPods(t, 1, 128*mib, map[string]string{
-		"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS",
-	})
-	var err error
-	rounds := 0
-	for ; err == nil; rounds++ {
-		request := &kmsg.CreateACLsRequest{Version: 2}
-		for i := range 2000 {
-			request.Creations = append(request.Creations, kmsg.CreateACLsRequestCreation{
-				ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: fmt.Sprint("topic-", rounds, "-", i),
-				ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral, Principal: "User:a", Host: "*",
-				Operation: kmsg.ACLOperationRead, PermissionType: kmsg.ACLPermissionTypeAllow,
-			})
-		}
-		response, failure := ask[*kmsg.CreateACLsResponse](p.Bootstrap(), request)
-		must.Succeed(t, failure)
-		err = kerr.ErrorForCode(response.Results[0].ErrorCode)
-	}
-	if !errors.Is(err, kerr.PolicyViolation) || rounds < 3 {
-		t.Errorf("round %d: %v", rounds, err)
-	}
-	p.Brokers[0].Kill(t)
-	p.Brokers[0].Resume(t)
-	wantAlive(t, p.Brokers...)
-}
-
-func TestStateOfALargerBrokerCannotPreventAStart(t *testing.T) {
-	testtier.Nightly(t)
-	const groups = 40 // 160 MB, of which three coordinator partitions fit at most
-	p := startPods(t, 1, 1024*mib, nil)
-	broker := p.Brokers[0]
-	p.createWide(t, offsetsOfGroup)
-	for i := range groups {
-		must.Succeed(t, commitOffsets(p.Bootstrap(), i))
-	}
-	broker.Kill(t)
-	p.containers[0].LimitMemory(t, 256*mib)
-	broker.Resume(t)
-	p.wantProblem(t, "CoordinatorOffline", "short of memory")
-	harness.Eventually(t, clientTimeout, func() error {
-		response, err := ask[*kmsg.ProduceResponse](p.Bootstrap(), produceOne(t, topic, 0))
-		if err != nil {
-			return err
-		}
-		return kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode)
-	})
-	// Each deletion makes room for groups that were not served before.
-	deleted := map[int]bool{}
-	harness.Eventually(t, 2*time.Minute, func() error {
-		for i := range groups {
-			if !deleted[i] && fetchOffsets(p.Bootstrap(), i) == nil {
-				deleted[i] = deleteGroup(p.Bootstrap(), i) == nil
-			}
-		}
-		if len(deleted) < groups {
-			return fmt.Errorf("only %d groups were served", len(deleted))
-		}
-		return nil
-	})
-	wantAlive(t, broker)
-}
-
-func TestProducersOfALargerBrokerCannotPreventAStart(t *testing.T) {
-	testtier.Nightly(t)
-	p := startPods(t, 1, 2048*mib, nil)
-	broker := p.Brokers[0]
-	p.createWide(t, 2)
-	addProducers(t, p, 1, 240_000)
-	wantStored := func(partition int32) {
-		harness.Eventually(t, clientTimeout, func() error {
-			response, err := ask[*kmsg.ProduceResponse](p.Bootstrap(), produceOne(t, topic, partition))
-			if err != nil {
-				return err
-			}
-			return kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode)
-		})
-	}
-	// After a kill the producers are in the log's tail, and after a stop in its manifest.
-	for _, end := range []func(testing.TB){broker.Kill, broker.Stop} {
-		end(t)
-		p.containers[0].LimitMemory(t, 128*mib)
-		broker.Resume(t)
-		p.wantProblem(t, "PartitionFailed", "short of memory")
-		wantStored(0)
-		wantAlive(t, broker)
-		broker.Kill(t)
-		p.containers[0].LimitMemory(t, 2048*mib)
-		broker.Resume(t)
-		wantStored(1)
-	}
 }

@@ -47,7 +47,8 @@ const (
 )
 
 // consumers has for each the part of the memory that it always gets, so that none can lock another
-// out, and the most that it gets. A client that deletes groups needs a connection.
+// out, and the most that it gets. A client that deletes groups needs a connection. Users and topic settings
+// cannot stay offline, so a broker with a quarter of the memory must be able to load their most.
 var consumers = [consumerCount]struct {
 	name        string
 	least, most float64
@@ -58,7 +59,7 @@ var consumers = [consumerCount]struct {
 	FetchSessions: {"fetch sessions", 0, 1.0 / 8},
 	Members:       {"members", 1.0 / 32, statePart},
 	Coordinator:   {"coordinator", 1.0 / 32, statePart},
-	Users:         {"users", 1.0 / 32, 1.0 / 4},
+	Users:         {"users", 1.0 / 32, 1.0 / 10},
 	TopicSettings: {"topic settings", 1.0 / 64, 1.0 / 8},
 }
 

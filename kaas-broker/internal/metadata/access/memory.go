@@ -2,7 +2,7 @@ package access
 
 import "github.com/kaas-rs/kaas/kaas-controller/policy"
 
-// Heap sizes in bytes, with the indexes and without the names.
+// Heap sizes in bytes, with the indexes and the active controller's encoded copies, and without the names.
 const (
 	userMemory  = 1700
 	entryMemory = 600 // of an ACL or a quota
