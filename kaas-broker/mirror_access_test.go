@@ -99,7 +99,7 @@ func TestMirrorCheckComparesAccessBothWays(t *testing.T) {
 		m.create()
 		m.changePolicy(m.at, func(p *policy.Policy) {
 			p.Rules = []auth.Rule{reader("amy"), reader("eve")}
-			p.Users["eve"] = map[string]auth.Verifier{auth.ScramSHA512: {Iterations: 4096}}
+			p.Users["eve"] = policy.Verifiers{auth.ScramSHA512: {Iterations: 4096}}
 			p.Quotas = []auth.Quota{{Entity: auth.Entity{User: "amy"}, Limits: map[string]float64{auth.FetchByteRate: 5, auth.ProduceByteRate: 7}}}
 		})
 		differences := map[adminapi.FindingKind]string{

@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
-	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
@@ -140,34 +138,15 @@ func (s *Store) attempt(batch []*request) (*Policy, error) {
 	return next, nil
 }
 
-// draft returns a copy of a policy for edits. Its ACLs and users are in memory that the next draft uses again.
+// draft returns a copy of a policy for edits. Its ACLs are in memory that the next draft uses again.
 // No published policy shares it, because edited builds that from the encoded difference.
 func (s *Store) draft(base *Policy) *Policy {
 	rest := *base
 	rest.Rules = nil
-	rest.Users = nil
 	draft := rest.Clone()
-	draft.Users = s.draftUsers(base.Users)
 	s.draftRules = append(slices.Grow(s.draftRules[:0], len(base.Rules)+maxBatch), base.Rules...)
 	draft.Rules = s.draftRules
 	return draft
-}
-
-// draftUsers copies users. A copy takes over a kilobyte for each, so those of the last draft serve again
-// if they still have the right verifiers. An edit never gets the map that lists them, so it cannot slip
-// in one that others share. The garbage collector takes them while there are no changes.
-func (s *Store) draftUsers(users map[string]map[string]auth.Verifier) map[string]map[string]auth.Verifier {
-	spare, _ := s.spareUsers.Get().(map[string]map[string]auth.Verifier)
-	copies := make(map[string]map[string]auth.Verifier, len(users))
-	for name, verifiers := range users {
-		own := spare[name]
-		if own == nil || !sameVerifiers(own, verifiers) {
-			own = maps.Clone(verifiers)
-		}
-		copies[name] = own
-	}
-	s.spareUsers.Put(copies)
-	return maps.Clone(copies)
 }
 
 // edited returns the next policy and its encoding, or base and no data if the edits change nothing.

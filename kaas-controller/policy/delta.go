@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -16,12 +15,12 @@ import (
 type delta struct {
 	Base assignment.Version `json:"base"`
 	// Rest is the new policy without the collections below, which are the ones that grow large.
-	Rest     content                            `json:"rest"`
-	Users    mapDelta[map[string]auth.Verifier] `json:"users,omitzero"`
-	Groups   mapDelta[map[string]string]        `json:"groups,omitzero"`
-	Declared mapDelta[Declaration]              `json:"declared,omitzero"`
-	Rules    listDelta[auth.Rule]               `json:"rules,omitzero"`
-	Quotas   listDelta[auth.Quota]              `json:"quotas,omitzero"`
+	Rest     content                     `json:"rest"`
+	Users    mapDelta[Verifiers]         `json:"users,omitzero"`
+	Groups   mapDelta[map[string]string] `json:"groups,omitzero"`
+	Declared mapDelta[Declaration]       `json:"declared,omitzero"`
+	Rules    listDelta[auth.Rule]        `json:"rules,omitzero"`
+	Quotas   listDelta[auth.Quota]       `json:"quotas,omitzero"`
 }
 
 // EncodeDelta returns what a holder of base needs to compute p with ApplyDelta. Like the result of
@@ -70,14 +69,7 @@ func sameMap[V any](a, b map[string]V) bool {
 	return reflect.ValueOf(a).UnsafePointer() == reflect.ValueOf(b).UnsafePointer()
 }
 
-// sameVerifiers avoids reflect.DeepEqual, which allocates for each user.
-func sameVerifiers(a, b map[string]auth.Verifier) bool {
-	return sameMap(a, b) || maps.EqualFunc(a, b, func(a, b auth.Verifier) bool {
-		return a.Iterations == b.Iterations && bytes.Equal(a.Salt, b.Salt) &&
-			bytes.Equal(a.StoredKey, b.StoredKey) && bytes.Equal(a.ServerKey, b.ServerKey) &&
-			bytes.Equal(a.Previous.StoredKey, b.Previous.StoredKey) && bytes.Equal(a.Previous.ServerKey, b.Previous.ServerKey)
-	})
-}
+func sameVerifiers(a, b Verifiers) bool { return sameMap(a, b) || reflect.DeepEqual(a, b) }
 
 func restOf(p *Policy) content {
 	rest := *p
@@ -142,10 +134,7 @@ func (d mapDelta[V]) apply(base map[string]V) map[string]V {
 	case len(base) == len(d.Removed):
 		return d.Set
 	}
-	next := maps.Clone(base)
-	if next == nil {
-		next = map[string]V{}
-	}
+	next := cloneMap(base)
 	for _, key := range d.Removed {
 		delete(next, key)
 	}

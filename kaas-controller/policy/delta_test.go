@@ -112,7 +112,7 @@ func TestEachFieldOfAVerifierIsCompared(t *testing.T) {
 			field.SetBytes([]byte{1})
 		}
 		next, err := l.Change(t.Context(), func(next *policy.Policy) error {
-			next.Users["ada"] = map[string]auth.Verifier{auth.ScramSHA512: verifier}
+			next.Users["ada"] = policy.Verifiers{auth.ScramSHA512: new(verifier)}
 			return nil
 		})
 		must.Succeed(t, err)
@@ -135,7 +135,7 @@ func FuzzApplyDelta(f *testing.F) {
 func BenchmarkOneMoreUser(b *testing.B) {
 	addUser := func(next *policy.Policy) error {
 		name, key := fmt.Sprint("user-", len(next.Users)), make([]byte, 64)
-		next.Users[name] = map[string]auth.Verifier{auth.ScramSHA512: {Salt: key[:24], StoredKey: key, ServerKey: key, Iterations: 4096}}
+		next.Users[name] = policy.Verifiers{auth.ScramSHA512: {Salt: key[:24], StoredKey: key, ServerKey: key, Iterations: 4096}}
 		next.Quotas = append(next.Quotas, auth.Quota{Entity: auth.Entity{User: name}, Limits: map[string]float64{auth.FetchByteRate: 1}})
 		return errors.Join(allow(name)(next), allow(name+"a")(next), allow(name+"b")(next))
 	}

@@ -53,7 +53,7 @@ func changeEntry(random *rand.Rand, p *policy.Policy) {
 	name, number := fmt.Sprintf(`"%d" <é>`, random.IntN(20)), 1+random.IntN(3)
 	switch random.IntN(9) {
 	case 0:
-		p.Users[name] = map[string]auth.Verifier{auth.ScramSHA256: {Iterations: number}}
+		p.Users[name] = policy.Verifiers{auth.ScramSHA256: {Iterations: number}}
 	case 1:
 		delete(p.Users, name)
 	case 2:
@@ -75,7 +75,7 @@ func changeEntry(random *rand.Rand, p *policy.Policy) {
 		p.Quotas = slices.DeleteFunc(p.Quotas, func(q auth.Quota) bool { return q.Entity.User == name })
 	case 8:
 		if verifiers := p.Users[name]; verifiers != nil {
-			verifiers[auth.ScramSHA512] = auth.Verifier{Iterations: number}
+			p.Users[name] = policy.Verifiers{auth.ScramSHA256: verifiers[auth.ScramSHA256], auth.ScramSHA512: {Iterations: number}}
 		}
 	}
 }

@@ -12,9 +12,9 @@ func (p *Policy) DeclarePassword(name string, c auth.Credential) {
 		return
 	}
 	if p.Users == nil {
-		p.Users = make(map[string]map[string]auth.Verifier)
+		p.Users = make(map[string]Verifiers)
 	}
-	p.Users[user] = map[string]auth.Verifier{c.Mechanism: c.Verifier}
+	p.Users[user] = Verifiers{c.Mechanism: &c.Verifier}
 	d.PasswordRevision = c.Revision
 	p.Declared[name] = d
 }

@@ -25,7 +25,7 @@ func TestDeclaredPassword(t *testing.T) {
 		{"next revision", "ada 512", func() { give("2", "512") }},
 		{"other mechanism", "ada 256", func() { give("3", "256") }},
 		{"other principal", "bob 256", func() { declare("User:bob"); give("3", "256") }},
-		{"object deleted", "", func() { p.Users["bob"]["512"] = auth.Verifier{}; p.Undeclare("ada") }},
+		{"object deleted", "", func() { p.Users["bob"] = policy.Verifiers{"256": {}, "512": {}}; p.Undeclare("ada") }},
 		{"everybody", "", func() { declare(auth.WildcardPrincipal); give("4", "256") }},
 	} {
 		step.do()

@@ -18,10 +18,10 @@ type Policy struct {
 	assignment.Version
 	// Salt is the secret from which the salts of unknown users are derived.
 	Salt []byte `json:"salt"`
-	// Users holds the password verifiers, by user name and then by mechanism.
-	Users  map[string]map[string]auth.Verifier `json:"users,omitempty"`
-	Rules  []auth.Rule                         `json:"rules,omitempty"`
-	Quotas []auth.Quota                        `json:"quotas,omitempty"`
+	// Users holds the password verifiers, by user name.
+	Users  map[string]Verifiers `json:"users,omitempty"`
+	Rules  []auth.Rule          `json:"rules,omitempty"`
+	Quotas []auth.Quota         `json:"quotas,omitempty"`
 	// Settings are the dynamic broker settings, by node id or AllBrokers, and then by Kafka's
 	// names.
 	Settings map[string]map[string]string `json:"settings,omitempty"`
@@ -46,6 +46,10 @@ type Policy struct {
 	Protections Protections `json:"protections,omitzero"`
 }
 
+// Verifiers are one user's, by mechanism. Policies share them, so a change needs a new map. The values
+// are pointers because even the smallest map has room for eight.
+type Verifiers map[string]*auth.Verifier
+
 // saltSize is the length of Policy.Salt, in bytes.
 const saltSize = 32
 
@@ -62,7 +66,7 @@ func newSalt() []byte {
 // protections must be replaced as a whole.
 func (p *Policy) Clone() *Policy {
 	clone := *p
-	clone.Users = cloneNested(p.Users)
+	clone.Users = cloneMap(p.Users)
 	clone.Settings = cloneNested(p.Settings)
 	clone.Subscriptions = cloneNested(p.Subscriptions)
 	clone.Groups = cloneNested(p.Groups)
@@ -70,9 +74,16 @@ func (p *Policy) Clone() *Policy {
 	clone.Rules = slices.Clone(p.Rules)
 	clone.Quotas = slices.Clone(p.Quotas)
 	clone.RevokedCertificates = append([]string(nil), p.RevokedCertificates...) // nil if empty, as after Decode
-	clone.Declared = make(map[string]Declaration, len(p.Declared))
-	maps.Copy(clone.Declared, p.Declared)
+	clone.Declared = cloneMap(p.Declared)
 	return &clone
+}
+
+// cloneMap never returns nil.
+func cloneMap[V any](m map[string]V) map[string]V {
+	if m == nil {
+		return map[string]V{}
+	}
+	return maps.Clone(m)
 }
 
 // cloneNested copies both levels. The result is never nil.
@@ -86,6 +97,8 @@ func cloneNested[V any](nested map[string]map[string]V) map[string]map[string]V 
 
 // Verifier implements auth.Verifiers.
 func (p *Policy) Verifier(user, mechanism string) (auth.Verifier, bool) {
-	v, found := p.Users[user][mechanism]
-	return v, found
+	if v := p.Users[user][mechanism]; v != nil {
+		return *v, true
+	}
+	return auth.Verifier{}, false
 }

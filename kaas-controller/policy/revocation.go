@@ -14,7 +14,7 @@ import (
 func (p *Policy) revokes(former *Policy) bool {
 	for user, verifiers := range former.Users {
 		for mechanism, verifier := range verifiers {
-			if now, has := p.Verifier(user, mechanism); !has || !reflect.DeepEqual(now, verifier) {
+			if !reflect.DeepEqual(p.Users[user][mechanism], verifier) {
 				return true
 			}
 		}

@@ -35,7 +35,7 @@ func newExhaustible(t *testing.T) *exhaustible {
 	_, err := e.Change(t.Context(), func(next *policy.Policy) error {
 		err := errors.Join(allow("ada")(next), allow("eve")(next))
 		next.Rules[1].Permission = auth.Deny
-		next.Users["ada"] = map[string]auth.Verifier{"SCRAM-SHA-256": {Iterations: 4096}}
+		next.Users["ada"] = policy.Verifiers{"SCRAM-SHA-256": {Iterations: 4096}}
 		return err
 	})
 	must.Succeed(t, err)
@@ -56,7 +56,7 @@ func TestOnlyRevocationsApplyOnAFullVolume(t *testing.T) {
 		want          error
 	}{
 		"password removed":  {removeUser, syscall.ENOSPC, nil, policy.ErrNotStored},
-		"password replaced": {func(p *policy.Policy) { p.Users["ada"]["SCRAM-SHA-256"] = auth.Verifier{Iterations: 8192} }, syscall.EDQUOT, nil, policy.ErrNotStored},
+		"password replaced": {func(p *policy.Policy) { p.Users["ada"] = policy.Verifiers{"SCRAM-SHA-256": {Iterations: 8192}} }, syscall.EDQUOT, nil, policy.ErrNotStored},
 		"allow removed":     {func(p *policy.Policy) { p.Rules = p.Rules[1:] }, syscall.ENOSPC, nil, policy.ErrNotStored},
 		"deny added":        {func(p *policy.Policy) { allow("bob")(p); p.Rules[2].Permission = auth.Deny }, syscall.ENOSPC, nil, policy.ErrNotStored},
 		"deny removed":      {func(p *policy.Policy) { p.Rules = p.Rules[:1] }, syscall.ENOSPC, nil, policy.ErrNotWritten},

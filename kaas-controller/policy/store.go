@@ -67,7 +67,6 @@ type Store struct {
 	// Only the holder of the turn uses these.
 	encoder    encoder
 	draftRules []auth.Rule
-	spareUsers sync.Pool // see draftUsers
 
 	mu    sync.Mutex
 	ended error

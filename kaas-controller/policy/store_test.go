@@ -69,7 +69,7 @@ func TestChangesAreOnDiskWhenTheyAreAnnounced(t *testing.T) {
 		t.Errorf("the salt has %d bytes", len(salt))
 	}
 	made, err := l.Change(t.Context(), func(next *policy.Policy) error {
-		next.Users["ada"] = map[string]auth.Verifier{auth.ScramSHA512: {Salt: []byte("s"), StoredKey: []byte("k"), ServerKey: []byte("l"), Iterations: 4096}}
+		next.Users["ada"] = policy.Verifiers{auth.ScramSHA512: {Salt: []byte("s"), StoredKey: []byte("k"), ServerKey: []byte("l"), Iterations: 4096}}
 		next.Quotas = []auth.Quota{{Entity: auth.Entity{User: auth.Default}, Limits: map[string]float64{auth.ProduceByteRate: 1e6}}}
 		next.Settings[policy.AllBrokers] = map[string]string{"log.retention.ms": "1000"}
 		next.Salt = nil // it cannot be revoked

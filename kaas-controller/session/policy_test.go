@@ -33,7 +33,7 @@ func TestPolicyComesBeforeItsAssignment(t *testing.T) {
 
 		next := c.decided().Clone()
 		next.Generation++
-		next.Users["ada"] = map[string]auth.Verifier{auth.ScramSHA256: {Salt: []byte{1}, StoredKey: []byte{2}, ServerKey: []byte{3}, Iterations: 4096}}
+		next.Users["ada"] = policy.Verifiers{auth.ScramSHA256: {Salt: []byte{1}, StoredKey: []byte{2}, ServerKey: []byte{3}, Iterations: 4096}}
 		next.Rules = []auth.Rule{{
 			Resource: auth.Topic, Name: "orders", Pattern: auth.Literal, Principal: "User:ada", Host: auth.Wildcard, Operation: auth.Read, Permission: auth.Allow,
 		}}

@@ -64,7 +64,7 @@ func TestMergeOfACLs(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := &policy.Policy{
 				Rules: acls(c.here), Declared: map[string]policy.Declaration{"d": {Principal: "User:declared"}},
-				Users: map[string]map[string]auth.Verifier{"ada": {auth.ScramSHA512: {}}},
+				Users: map[string]policy.Verifiers{"ada": {auth.ScramSHA512: {}}},
 			}
 			m := &accessMerge{}
 			for _, source := range c.sources {

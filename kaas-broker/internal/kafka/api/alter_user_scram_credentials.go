@@ -19,6 +19,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -157,16 +158,15 @@ func (h *Handlers) alterCredentials(ctx context.Context, changes []credentialCha
 	return found, err
 }
 
-func (c *credentialChange) apply(users map[string]map[string]auth.Verifier) {
-	if c.verifier != nil {
-		if users[c.user] == nil {
-			users[c.user] = make(map[string]auth.Verifier, len(scramMechanisms))
-		}
-		users[c.user][c.name] = *c.verifier
-		return
+func (c *credentialChange) apply(users map[string]policy.Verifiers) {
+	verifiers := policy.Verifiers{}
+	maps.Copy(verifiers, users[c.user])
+	verifiers[c.name] = c.verifier
+	if c.verifier == nil {
+		delete(verifiers, c.name)
 	}
-	delete(users[c.user], c.name)
-	if len(users[c.user]) == 0 {
+	users[c.user] = verifiers
+	if len(verifiers) == 0 {
 		delete(users, c.user)
 	}
 }

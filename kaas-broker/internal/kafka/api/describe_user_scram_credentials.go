@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
@@ -62,10 +63,10 @@ func (h *Handlers) describeUserScramCredentials(ctx context.Context, r *protocol
 	return response, nil
 }
 
-func credentialsOf(verifiers map[string]auth.Verifier) []kmsg.DescribeUserSCRAMCredentialsResponseResultCredentialInfo {
+func credentialsOf(verifiers policy.Verifiers) []kmsg.DescribeUserSCRAMCredentialsResponseResultCredentialInfo {
 	var rows []kmsg.DescribeUserSCRAMCredentialsResponseResultCredentialInfo
 	for _, mechanism := range scramMechanisms {
-		if v, has := verifiers[mechanism.name]; has {
+		if v := verifiers[mechanism.name]; v != nil {
 			row := kmsg.NewDescribeUserSCRAMCredentialsResponseResultCredentialInfo()
 			row.Mechanism, row.Iterations = mechanism.code, int32(v.Iterations)
 			rows = append(rows, row)

@@ -41,13 +41,13 @@ func authenticate(t *testing.T, server auth.Mechanism, user sasl.Mechanism) stri
 // that name.
 func TestOwner(t *testing.T) {
 	decided := policy.New()
-	decided.Users = map[string]map[string]auth.Verifier{}
+	decided.Users = map[string]policy.Verifiers{}
 	for _, user := range []string{"ada", adminauth.User} {
 		verifier, err := scram.NewVerifier(auth.ScramSHA512, "secret", 0)
 		if err != nil {
 			t.Fatal(err)
 		}
-		decided.Users[user] = map[string]auth.Verifier{auth.ScramSHA512: verifier}
+		decided.Users[user] = policy.Verifiers{auth.ScramSHA512: &verifier}
 	}
 	secret := func() []byte { return decided.Salt }
 	mechanism, err := scram.New(auth.ScramSHA512, adminauth.NewVerifiers(decided, secret), secret)

@@ -177,7 +177,7 @@ func (w *writer) writeMetadata(ctx context.Context) error {
 func (w *writer) addUsers(p *policy.Policy) {
 	for i := range w.scaled(users) {
 		name := fmt.Sprint("service-", i)
-		p.Users[name] = map[string]auth.Verifier{
+		p.Users[name] = policy.Verifiers{
 			auth.ScramSHA512: {Salt: w.randomBytes(24), StoredKey: w.randomBytes(64), ServerKey: w.randomBytes(64), Iterations: 4096},
 		}
 		for _, resource := range []auth.ResourceType{auth.Topic, auth.Group, auth.TransactionalID} {
