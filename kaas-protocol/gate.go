@@ -3,6 +3,7 @@ package protocol
 import (
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -41,6 +42,8 @@ type row struct {
 	spec    codec.ApiSpec // with every version that can be decoded
 	highest func() int16  // the highest version that is offered now
 	meter   *apiMeter
+	// lastLarge is the size of the latest response that exceeded keptEnvelope.
+	lastLarge atomic.Int64
 }
 
 // newGate builds the table. Rows must have been checked by Config.validate.

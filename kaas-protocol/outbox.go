@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -63,7 +64,7 @@ func (o *outbox) send(x *exchange, reply Reply) (int64, error) {
 	case *kmsg.ShareFetchResponse:
 		*kept, cuts = codec.AppendShareFetchResponse((*kept)[:0], header, message, reply.recordBytes)
 	default:
-		*kept = codec.AppendResponse((*kept)[:0], header, message)
+		*kept = x.encode((*kept)[:0], message)
 	}
 	if *kept == nil {
 		return 0, errors.New("response is too large for a frame")
@@ -91,6 +92,19 @@ func (o *outbox) send(x *exchange, reply Reply) (int64, error) {
 	}
 	defer stagings.Put(buffer)
 	return o.splice(*kept, cuts, reply, buffer[:0])
+}
+
+// encode appends a response without records. A buffer that grows step by step leaves four times its size
+// as garbage. Monitors repeat their large requests, so one with enough memory starts with the last size.
+func (x *exchange) encode(buffer []byte, message kmsg.Response) []byte {
+	if expected := x.row.lastLarge.Load(); expected <= x.charged.total() {
+		buffer = slices.Grow(buffer, int(expected))
+	}
+	buffer = codec.AppendResponse(buffer, x.request.Header, message)
+	if len(buffer) > keptEnvelope {
+		x.row.lastLarge.Store(int64(len(buffer)))
+	}
+	return buffer
 }
 
 // splice sends the pieces of an envelope with the sections in their places.
