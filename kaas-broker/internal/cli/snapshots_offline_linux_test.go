@@ -466,8 +466,10 @@ func TestCloneNamesADamagedCoordinatorPartition(t *testing.T) {
 			flipByte(t, segment, 70)
 		}
 	}
-	sh.Expect("topics clone orders copy --snapshot nightly", 1, "snapshot nightly", "is damaged", "--allow-damage", "!attempts")
+	sh.Expect("topics clone orders copy --snapshot nightly --groups", 1, "snapshot nightly", "is damaged", "--allow-damage", "!attempts")
 	sh.Expect("topics list", 0, "!copy")
+	// Without groups and open transactions, a clone does not read the coordinator's records.
+	sh.Expect("topics clone orders copy --snapshot nightly", 0, "copy")
 }
 
 func TestOfflineCommandsKnowSnapshots(t *testing.T) {

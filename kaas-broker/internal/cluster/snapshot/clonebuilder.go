@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -100,7 +101,11 @@ func (b *cloneBuilder) build(ctx context.Context, roots snapshots.Roots) (err er
 		return err
 	}
 	defer func() { err = errors.Join(err, b.engine.Close()) }()
-	commits, err := b.replaySlots(ctx)
+	// The replay reads all groups of the cluster, and a clone without groups or open transactions needs none.
+	commits := sync.OnceValues(func() (slotreplay.Commits, error) { return b.replaySlots(ctx) })
+	if b.request.Groups {
+		_, err = commits()
+	}
 	if err != nil || b.clone == nil {
 		return err
 	}
@@ -215,7 +220,7 @@ func (b *cloneBuilder) replaySlots(ctx context.Context) (slotreplay.Commits, err
 }
 
 // endTransactions ends a partition's open transactions: no coordinator knows the clone's id.
-func (b *cloneBuilder) endTransactions(ctx context.Context, p snapshots.Located, commits slotreplay.Commits) error {
+func (b *cloneBuilder) endTransactions(ctx context.Context, p snapshots.Located, replay func() (slotreplay.Commits, error)) error {
 	partition, err := b.take(ctx, p, storage.TakeOptions{Config: b.clone.Storage, MinEpoch: b.clone.MinEpoch})
 	if err != nil {
 		return err
@@ -223,8 +228,12 @@ func (b *cloneBuilder) endTransactions(ctx context.Context, p snapshots.Located,
 	if partition.Damage() != nil {
 		b.noteDamaged(p.Index)
 	}
+	var commits slotreplay.Commits
+	if slices.ContainsFunc(partition.Producers(), func(s storage.ProducerState) bool { return s.TransactionStart >= 0 }) {
+		commits, err = replay()
+	}
 	decided := func(open storage.ProducerState) bool { return commits.Include(open, p.TopicID, p.Index) }
-	if b.request.Rehearsal != nil {
+	if err == nil && b.request.Rehearsal != nil {
 		err = partition.Promote(ctx)
 	}
 	if err == nil {

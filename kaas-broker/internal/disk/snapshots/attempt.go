@@ -21,16 +21,12 @@ type Attempt struct{ dir vfs.Dir }
 // creates it, so that a late broker cannot bring a removed attempt back.
 func OpenAttempt(root vfs.Dir, id string) (*Attempt, error) {
 	var dir vfs.Dir
-	// An NFS client may answer a lookup, but not a listing, from its cache of missing names.
-	_, err := root.List()
-	if err == nil {
-		err = within(root, DirName, func(all vfs.Dir) (err error) {
-			if _, err = all.List(); err == nil {
-				dir, err = all.OpenDir(attemptPrefix + id)
-			}
-			return err
-		})
-	}
+	err := Root{Dir: root}.do(func(all vfs.Dir) (err error) {
+		if _, err = all.List(); err == nil { // as in Root.open
+			dir, err = all.OpenDir(attemptPrefix + id)
+		}
+		return err
+	})
 	if err != nil {
 		return nil, fmt.Errorf("open the snapshot's directory: %w", err)
 	}

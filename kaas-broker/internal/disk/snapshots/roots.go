@@ -23,15 +23,27 @@ type Roots []Root
 
 // do runs work on the directory that holds the root's snapshots.
 func (r Root) do(work func(all vfs.Dir) error) error {
-	// An NFS client may answer a lookup, but not a listing, from its cache of missing names.
-	_, err := r.Dir.List()
+	all, err := r.open()
 	if err == nil {
-		err = within(r.Dir, DirName, work)
+		defer all.Close()
+		err = work(all)
 	}
 	if err != nil && r.Volume != "" {
 		return fmt.Errorf("volume %s: %w", r.Volume, err)
 	}
 	return err
+}
+
+// open opens the directory that holds the root's snapshots. An NFS client may answer a lookup, but not a
+// listing, from its cache of missing names. The root has an entry for each topic, so it is listed only then.
+func (r Root) open() (vfs.Dir, error) {
+	if all, err := r.Dir.OpenDir(DirName); !vfs.IsGone(err) {
+		return all, err
+	}
+	if _, err := r.Dir.List(); err != nil {
+		return nil, err
+	}
+	return r.Dir.OpenDir(DirName)
 }
 
 // Prepare durably creates the directory of an attempt on each volume.
