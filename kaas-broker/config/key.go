@@ -3,6 +3,7 @@ package config
 import (
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 )
@@ -88,15 +89,17 @@ func sorted(tables [][]Key) []Key {
 
 // find returns one of Kafka's keys or of kaas's own.
 func find(name string) (Key, bool) {
-	for _, table := range allTables {
-		for _, key := range table {
-			if key.Name == name {
-				return key, true
-			}
-		}
-	}
-	return Key{}, false
+	key, found := keysByName()[name]
+	return key, found
 }
+
+var keysByName = sync.OnceValue(func() map[string]Key {
+	byName := map[string]Key{}
+	for _, key := range slices.Concat(allTables...) {
+		byName[key.Name] = key
+	}
+	return byName
+})
 
 // Chain returns the broker keys that can set what name sets, the strongest first: a duration may be
 // given in milliseconds, minutes or hours. A key without relatives is alone in its chain.

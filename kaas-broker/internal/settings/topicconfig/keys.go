@@ -3,6 +3,7 @@ package topicconfig
 import (
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 )
@@ -117,10 +118,8 @@ func Keys() []Key { return slices.Clone(allKeys) }
 // Lookup returns the key of that name. The error is a *configdef.UnknownKeyError that names the
 // nearest key.
 func Lookup(name string) (Key, error) {
-	for _, key := range allKeys {
-		if key.Name == name {
-			return key, nil
-		}
+	if key, found := keysByName()[name]; found {
+		return key, nil
 	}
 	names := make([]string, len(allKeys))
 	for i, key := range allKeys {
@@ -128,3 +127,11 @@ func Lookup(name string) (Key, error) {
 	}
 	return Key{}, &configdef.UnknownKeyError{Kind: "topic", Name: name, Nearest: configdef.Nearest(name, names)}
 }
+
+var keysByName = sync.OnceValue(func() map[string]Key {
+	byName := make(map[string]Key, len(allKeys))
+	for _, key := range allKeys {
+		byName[key.Name] = key
+	}
+	return byName
+})
