@@ -83,7 +83,8 @@ func (j *Job) Run(ctx context.Context) error {
 			if nothing++; len(left) > 0 || len(view.Silent) > 0 || obstacle != "" {
 				nothing = 0
 			}
-			if nothing == calm || nothing > 0 && j.allSeen(view) {
+			arrived := j.allSeen(view) || j.From == "" && len(j.seen) == 0
+			if nothing == calm || nothing > 0 && arrived {
 				return j.checkDeleted(view)
 			}
 		}
