@@ -171,7 +171,7 @@ func (c *Coordinator) forgetTopic(ctx context.Context, number int, topic string,
 // deleteTopic removes the offsets of a topic. The caller holds the lock.
 func (l *leadership) deleteTopic(topic string, topicID uuid.UUID) error {
 	for id, e := range l.groups {
-		if g := l.shareGroup(id); g != nil {
+		if g, shares := e.membership.(*shareGroup); shares {
 			if err := g.deleteTopic(topic, topicID); err != nil {
 				return err
 			}

@@ -16,7 +16,8 @@ type Coverage struct {
 	Served []int `json:"served"`
 	Total  int   `json:"total"`
 	// Topics, in a ListGroups request, allow the broker to leave out the groups without a member and
-	// without an offset in them. A command about one topic then need not read all groups.
+	// without an offset in them. A command about one topic then need not read all groups. In a group
+	// of an OffsetFetch request for all offsets, they allow it to leave out the other topics.
 	Topics []string `json:"topics,omitempty"`
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
 )
 
@@ -43,8 +44,12 @@ type Result struct {
 }
 
 // Read returns a result for each group. With requireStable, an offset in an open transaction has an
-// error.
-func Read(ctx context.Context, client Client, groups []Group, requireStable bool) map[Group]Result {
+// error. With topics, the results may lack the offsets of other topics.
+func Read(ctx context.Context, client Client, groups []Group, requireStable bool, topics ...string) map[Group]Result {
+	var filter kmsg.Tags
+	if len(topics) == 1 { // the request repeats the filter for each group
+		adminapi.Put(&filter, adminapi.Coverage{Topics: topics})
+	}
 	all := results{}
 	committed, starts := &kmsg.OffsetFetchRequest{RequireStable: requireStable}, kmsg.NewPtrDescribeShareGroupOffsetsRequest()
 	for _, g := range groups {
@@ -52,7 +57,7 @@ func Read(ctx context.Context, client Client, groups []Group, requireStable bool
 		if g.Share {
 			starts.Groups = append(starts.Groups, kmsg.DescribeShareGroupOffsetsRequestGroup{GroupID: g.Name})
 		} else {
-			committed.Groups = append(committed.Groups, kmsg.OffsetFetchRequestGroup{Group: g.Name, MemberEpoch: -1})
+			committed.Groups = append(committed.Groups, kmsg.OffsetFetchRequestGroup{Group: g.Name, MemberEpoch: -1, UnknownTags: filter})
 		}
 	}
 	var shards []kgo.ResponseShard

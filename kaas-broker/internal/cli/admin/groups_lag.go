@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/groupoffsets"
 )
 
 // ListedGroup is a group in a list, with the lag that DescribeGroups would sum up.
@@ -34,7 +36,7 @@ func (c *Client) ListGroupsWithLag(ctx context.Context, topic string) ([]ListedG
 	groups, err := c.ListGroups(ctx, topics...)
 	ctx, cancel := context.WithTimeout(ctx, min(c.sideTimeout(), leaderTimeout))
 	defer cancel()
-	positions := c.positions(ctx, groups)
+	positions := c.positions(ctx, groups, topics...)
 	unrelated := map[string]bool{}
 	if topic != "" {
 		for name, committed := range positions {
@@ -108,15 +110,16 @@ func addTopics(committed kadm.OffsetResponses, topics []string) {
 }
 
 // positions returns the committed offsets of consumer groups, with an entry for each topic that the
-// group reads. It leaves out the groups that cannot be read.
-func (c *Client) positions(ctx context.Context, groups []GroupSummary) map[string]kadm.OffsetResponses {
-	var names []string
+// group reads. It leaves out the groups that cannot be read, and may leave out other topics than these.
+func (c *Client) positions(ctx context.Context, groups []GroupSummary, topics ...string) map[string]kadm.OffsetResponses {
+	var committing []groupoffsets.Group
 	active := map[string][]string{} // by type
 	for _, g := range groups {
 		if g.IsShare() {
 			continue
 		}
-		if names = append(names, g.Name); g.State != stateEmpty {
+		committing = append(committing, groupoffsets.Group{Name: g.Name})
+		if g.State != stateEmpty {
 			active[g.Type] = append(active[g.Type], g.Name)
 		}
 	}
@@ -138,12 +141,16 @@ func (c *Client) positions(ctx context.Context, groups []GroupSummary) map[strin
 		}
 	}
 	positions := map[string]kadm.OffsetResponses{}
-	for name, g := range c.adm.FetchManyOffsets(ctx, names...) {
-		if g.Err != nil {
+	for g, result := range groupoffsets.Read(ctx, c.raw, committing, false, topics...) {
+		if result.Err != nil {
 			continue
 		}
-		addTopics(g.Fetched, read[name])
-		positions[name] = g.Fetched
+		committed := kadm.OffsetResponses{}
+		for _, o := range result.Offsets {
+			committed.Add(kadm.OffsetResponse{Offset: kadm.Offset{Topic: o.Topic, Partition: o.Partition, At: o.At, LeaderEpoch: o.LeaderEpoch}, Err: o.Err})
+		}
+		addTopics(committed, read[g.Name])
+		positions[g.Name] = committed
 	}
 	return positions
 }
@@ -154,13 +161,18 @@ func (c *Client) consumerLags(ctx context.Context, positions map[string]kadm.Off
 		topics = slices.AppendSeq(topics, maps.Keys(committed))
 	}
 	var starts, ends kadm.ListedOffsets
-	if topics = unique(topics); len(topics) > 0 {
+	topics = unique(topics)
+	if len(topics) > 1 {
 		// One topic that is deleted, or hidden from the client, would fail the lists of all.
 		existing, _ := c.TopicNames(ctx)
-		if topics = slices.DeleteFunc(topics, func(t string) bool { _, found := slices.BinarySearch(existing, t); return !found }); len(topics) > 0 {
-			starts, _ = c.adm.ListStartOffsets(ctx, topics...)
-			ends, _ = c.adm.ListEndOffsets(ctx, topics...)
-		}
+		topics = slices.DeleteFunc(topics, func(t string) bool {
+			_, found := slices.BinarySearch(existing, t)
+			return !found
+		})
+	}
+	if len(topics) > 0 {
+		starts, _ = c.adm.ListStartOffsets(ctx, topics...)
+		ends, _ = c.adm.ListEndOffsets(ctx, topics...)
 	}
 	lags, missed = map[string]int64{}, map[string]int64{}
 	for name, committed := range positions {

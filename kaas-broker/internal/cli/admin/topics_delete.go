@@ -127,7 +127,7 @@ func (c *Client) groupsByTopic(ctx context.Context, topics ...string) (map[strin
 		names[i] = groupoffsets.Group{Name: g.Name, Share: g.IsShare()}
 	}
 	byTopic := map[string]groupOffsets{}
-	for g, result := range groupoffsets.Read(ctx, c.raw, names, false) {
+	for g, result := range groupoffsets.Read(ctx, c.raw, names, false, topics...) {
 		failure = cmp.Or(failure, result.Err)
 		for _, o := range result.Offsets {
 			if byTopic[o.Topic] == nil {

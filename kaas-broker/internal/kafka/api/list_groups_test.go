@@ -32,3 +32,21 @@ func TestListGroupsLeavesOutEmptyGroupsOfOtherTopics(t *testing.T) {
 		}
 	}
 }
+
+func TestOffsetFetchLeavesOutOtherTopicsOnRequest(t *testing.T) {
+	b := groupBench(t)
+	b.topic("other", 1)
+	expectCode(t, "commit", b.commit(commitOf(9, "both", "events", 1, 42)), nil)
+	expectCode(t, "commit", b.commit(commitOf(9, "both", "other", 0, 42)), nil)
+	for _, c := range []struct{ topics, want []string }{{nil, []string{"events", "other"}}, {[]string{"other"}, []string{"other"}}} {
+		wanted := kmsg.OffsetFetchRequestGroup{Group: "both", MemberEpoch: -1}
+		adminapi.Put(&wanted.UnknownTags, adminapi.Coverage{Topics: c.topics})
+		var got []string
+		for _, topic := range ask[*kmsg.OffsetFetchResponse](b, &kmsg.OffsetFetchRequest{Version: 9, Groups: []kmsg.OffsetFetchRequestGroup{wanted}}).Groups[0].Topics {
+			got = append(got, topic.Topic)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("topics %v: the offsets are of %v, want %v", c.topics, got, c.want)
+		}
+	}
+}

@@ -15,11 +15,13 @@ package api
 
 import (
 	"context"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
@@ -122,6 +124,9 @@ func (h *Handlers) allOffsets(
 	ctx context.Context, conn *protocol.Conn, budget *responseBudget, request *kmsg.OffsetFetchRequest, wanted *kmsg.OffsetFetchRequestGroup,
 ) ([]kmsg.OffsetFetchResponseGroupTopic, error) {
 	fetched, err := h.fetchOffsets(ctx, budget, wanted.Group, offsetsRequest(request, wanted, nil))
+	if filter, _, _ := adminapi.Get[adminapi.Coverage](&wanted.UnknownTags); len(filter.Topics) == 1 {
+		fetched = slices.DeleteFunc(fetched, func(f coordinator.FetchedOffset) bool { return f.Topic != filter.Topics[0] })
+	}
 	snapshot := h.Catalog.Snapshot()
 	topics := []kmsg.OffsetFetchResponseGroupTopic{}
 	for _, f := range fetched {
