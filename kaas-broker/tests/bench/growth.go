@@ -25,7 +25,11 @@ const (
 	growthPeriod  = 50 * time.Millisecond
 	growthLimit   = 2500 * time.Millisecond
 	// settleTime lets a broker checkpoint and close the new partitions before the first row.
-	settleTime    = 10 * time.Second
+	settleTime = 10 * time.Second
+	// A row begins when the brokers take less than quietCores in quietPeriod, or after maxQuietWait.
+	quietCores    = 0.25
+	quietPeriod   = 100 * time.Millisecond
+	maxQuietWait  = time.Minute
 	growthTimeout = 10 * time.Minute
 )
 
@@ -153,9 +157,22 @@ func (g *growthRun) record(ctx context.Context, v *inventory, r growthRow, large
 	return ctx.Err()
 }
 
-// measure returns the median cost of several periods, because a garbage collection or the background
-// work for an earlier row can multiply the cost of one.
+// awaitQuiet keeps the background work of an earlier row, such as the removal of deleted topics, out of the next.
+func awaitQuiet(ctx context.Context, v *inventory) error {
+	waiting := growthRow{run: func(ctx context.Context, _ *inventory) error { return sleep(ctx, quietPeriod) }}
+	for began := time.Now(); time.Since(began) < maxQuietWait; {
+		if cost, err := meanCost(ctx, v, waiting, 0); err != nil || cost.CPU < quietCores*cost.Elapsed {
+			return err
+		}
+	}
+	return nil
+}
+
+// measure returns the median cost of several periods, because a garbage collection can multiply the cost of one.
 func (g *growthRun) measure(ctx context.Context, v *inventory, r growthRow) (growthCost, error) {
+	if err := awaitQuiet(ctx, v); err != nil {
+		return growthCost{}, err
+	}
 	first, err := meanCost(ctx, v, r, 0)
 	if err != nil || first.CPU > milliseconds(growthLimit) {
 		return first, err // warming up would make no difference
@@ -197,7 +214,7 @@ func (g *growthRun) profile(ctx context.Context, v *inventory, r growthRow) erro
 	if g.profiles.dir == "" || v.kaas == "" || !v.server.running {
 		return nil
 	}
-	return g.profiles.around(ctx, v.server, fmt.Sprintf("%.100s", strings.ReplaceAll(r.name, "/", "")), func() error {
+	return g.profiles.around(ctx, cmp.Or(v.mirror, v.server), fmt.Sprintf("%.100s", strings.ReplaceAll(r.name, "/", "")), func() error {
 		_, err := meanCost(ctx, v, r, g.profiles.length)
 		return err
 	})

@@ -58,7 +58,8 @@ func clusterOperations() []growthRow {
 		newItemsRow(oneItem, "CreateTopics, DeleteTopics of one", createTopicsOf, deleteTopicsOf),
 		newItemsRow(oneItem, "CreateAcls, DeleteAcls of one", createACLsOf, deleteACLsOf),
 		commandRow(allItems, "status"),
-		commandRow(allItems, "brokers drain 2", "brokers undrain 2"),
+		// With only one broker, each further drain would come before its partitions have returned.
+		commandRow(allItems, "brokers drain 1", "brokers undrain 1", "brokers drain 2", "brokers undrain 2"),
 	)
 }
 
