@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -45,10 +46,15 @@ func execute(ctx context.Context, root, script, folder string, output io.Writer)
 	return errors.Join(err, context.Cause(ctx))
 }
 
+var selectingFlag = regexp.MustCompile(`(^|[ -])-(test\.)?(short|run|skip)\b`)
+
 // selectsTests reports whether a variable could make a job pass with fewer tests, or against another
 // program or cluster. The folders of the rigs, such as KAAS_RIG_HOME, stay.
 func selectsTests(variable string) bool {
-	name, _, _ := strings.Cut(variable, "=")
+	name, value, _ := strings.Cut(variable, "=")
+	if name == "GOFLAGS" {
+		return selectingFlag.MatchString(value)
+	}
 	if strings.HasPrefix(name, "KAAS_") {
 		return !strings.HasSuffix(name, "_HOME")
 	}

@@ -162,7 +162,8 @@ func TestVariablesCannotWeakenAJob(t *testing.T) {
 	for _, name := range []string{"TIER", "KAAS_SEED", "KUBECONFIG", "KAAS_RIG_HOME"} {
 		t.Setenv(name, "set")
 	}
-	c.expect([]job{c.job("a", 1, `[[ $TIER${KAAS_SEED-}${KUBECONFIG-}$KAAS_RIG_HOME == nightlyset && -d $JOB_FOLDER ]]`)}, "", "a", nil)
+	t.Setenv("GOFLAGS", "-trimpath -short")
+	c.expect([]job{c.job("a", 1, `[[ $TIER${GOFLAGS-}${KAAS_SEED-}${KUBECONFIG-}$KAAS_RIG_HOME == nightlyset && -d $JOB_FOLDER ]]`)}, "", "a", nil)
 }
 
 // interrupter cancels when a job prints the line "ready".

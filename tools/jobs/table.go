@@ -70,7 +70,7 @@ func nfsJobs() []job {
 		j.needs = append(j.needs, fuse)
 		return after(prepare(".cache/clients/java/.complete .cache/kafka-tools/4.3.1/.complete")+"scripts/dependencies.sh restic=restic", j)
 	}
-	// Emulated brokers under load fence each other if they must share two cores.
+	// Without KVM, the brokers of two rigs miss their heartbeats on two cores, even before they get a load.
 	loaded := func(name string, minutes int, tests string) job {
 		j := long(name, minutes, tests)
 		j.alone = true
