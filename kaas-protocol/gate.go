@@ -42,7 +42,7 @@ type row struct {
 	spec    codec.ApiSpec // with every version that can be decoded
 	highest func() int16  // the highest version that is offered now
 	meter   *apiMeter
-	// lastLarge is the size of the latest response that exceeded keptEnvelope.
+	// lastLarge is the size of the latest response whose buffer exceeded keptEnvelope.
 	lastLarge atomic.Int64
 }
 

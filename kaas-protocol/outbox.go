@@ -101,7 +101,7 @@ func (x *exchange) encode(buffer []byte, message kmsg.Response) []byte {
 		buffer = slices.Grow(buffer, int(expected))
 	}
 	buffer = codec.AppendResponse(buffer, x.request.Header, message)
-	if len(buffer) > keptEnvelope {
+	if cap(buffer) > keptEnvelope {
 		x.row.lastLarge.Store(int64(len(buffer)))
 	}
 	return buffer
