@@ -27,8 +27,8 @@ func TestRestoreMistakesAreFound(t *testing.T) {
 		},
 		"a clone aborts a decided commit": {
 			File: internal + "cluster/snapshot/clonebuilder.go",
-			Old:  "return commits.Include(open, p.TopicID, p.Index)",
-			New:  "return false",
+			Old:  "return commits.Include(",
+			New:  "return false && commits.Include(",
 		},
 		"a topic returns before the evicted members": {
 			File: internal + "leader/positions/service.go",
@@ -52,8 +52,8 @@ func TestCloneMistakesAreFound(t *testing.T) {
 		},
 		"a clone commits open transactions": {
 			File: internal + "cluster/snapshot/clonebuilder.go",
-			Old:  "return commits.Include(open, p.TopicID, p.Index)",
-			New:  "return true",
+			Old:  "return commits.Include(",
+			New:  "return true || commits.Include(",
 		},
 	})
 }

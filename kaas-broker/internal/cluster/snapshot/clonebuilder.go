@@ -137,13 +137,14 @@ func (b *cloneBuilder) plan(ctx context.Context, first snapshots.Root) (id uuid.
 }
 
 func (b *cloneBuilder) each(ctx context.Context, activity string, all []snapshots.Located, do func(context.Context, snapshots.Located) error) error {
-	last := b.done.Load() + int64(len(all))
-	report := func(done int64) { b.reportf("%s, %d of %d partitions left", activity, last-done, len(all)) }
-	report(b.done.Load())
+	var done atomic.Int64
+	report := func(done int64) { b.reportf("%s, %d of %d partitions left", activity, int64(len(all))-done, len(all)) }
+	report(0)
 	return eachPartition(ctx, all, func(ctx context.Context, p snapshots.Located) error {
 		err := do(ctx, p)
 		if err == nil {
-			report(b.done.Add(1))
+			b.done.Add(1)
+			report(done.Add(1))
 		}
 		return err
 	})

@@ -29,7 +29,7 @@ const (
 func (r Roots) Read(name string, work func(*Snapshot) error) error {
 	var listed Listed
 	err := r[0].do(func(all vfs.Dir) error {
-		_, err := all.List() // see Root.do
+		_, err := all.List() // see Root.open
 		listed = read(all, name)
 		return errors.Join(err, listed.Err)
 	})

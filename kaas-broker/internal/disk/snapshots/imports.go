@@ -59,7 +59,7 @@ func OpenImport(root vfs.Dir, name string) (*Import, error) {
 // inPublished looks the name up anew, so it returns ErrNotFound once a removal has begun.
 func (r Root) inPublished(name string, work func(vfs.Dir) error) error {
 	err := r.do(func(all vfs.Dir) error {
-		entries, err := all.List() // see Root.do
+		entries, err := all.List() // see Root.open
 		if err == nil && !slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name == name }) {
 			err = fs.ErrNotExist
 		}

@@ -79,7 +79,7 @@ func (r Root) inventoryOf(directory string) (Inventory, error) {
 	var data []byte
 	err := r.do(func(all vfs.Dir) error {
 		return within(all, directory, func(dir vfs.Dir) (err error) {
-			if _, err = dir.List(); err == nil { // see Root.do
+			if _, err = dir.List(); err == nil { // see Root.open
 				data, err = vfs.ReadFile(dir, inventoryName, maxInventoryBytes)
 			}
 			return err

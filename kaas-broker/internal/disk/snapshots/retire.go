@@ -24,7 +24,7 @@ const (
 func (r Root) retire(name string) (retired string, _ error) {
 	id := NewID()
 	err := r.do(func(all vfs.Dir) error {
-		if _, err := all.List(); err != nil { // see Root.do
+		if _, err := all.List(); err != nil { // see Root.open
 			return err
 		}
 		if _, err := all.Stat(name); err != nil {
