@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # publish.sh [PART...]: measures what docs/performance.md shows, copies the data to docs/benchmarks,
-# and regenerates the tables. Needs root, ulimit -n 20000, and for failover-clients Node.js 22.22.
+# and regenerates the tables. Needs root, ulimit -n 20000, and for failover-clients Node.js 26.
 # A failed part does not stop the others. Run again on the same commit, it continues where it
 # stopped. ROUNDS replaces the number of rounds of each part.
 set -euo pipefail
