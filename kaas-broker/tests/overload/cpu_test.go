@@ -24,7 +24,10 @@ const (
 	idlePartition = 1200
 	producers     = 480 // on each broker
 	sendInterval  = 500 * time.Millisecond
-	loadTime      = time.Minute
+	// The load lasts for loadTime, and then until each consumer has had a poll answered in full. How soon
+	// that is depends on the processor.
+	loadTime    = time.Minute
+	maxLoadTime = 4 * time.Minute
 )
 
 // crowd is the clients of a starved cluster, and what they have seen.
@@ -33,7 +36,7 @@ type crowd struct {
 	clients sync.WaitGroup
 
 	polled, refused, failed atomic.Int64 // partitions; partitions with an error; requests
-	starved                 atomic.Int64 // connections that never had a poll answered in full
+	starved                 atomic.Int64 // connections that have not had a poll answered in full
 
 	mutex sync.Mutex
 	waits []time.Duration // of the producers
@@ -47,15 +50,15 @@ func (c *crowd) consume(conn *rawconn.Conn, request *kmsg.FetchRequest) {
 			break
 		}
 		for _, topic := range response.Topics {
+			if !served {
+				c.starved.Add(-1)
+			}
 			served = true
 			c.polled.Add(int64(len(topic.Partitions)))
 			for i := range topic.Partitions {
 				c.count(topic.Partitions[i].ErrorCode)
 			}
 		}
-	}
-	if !served {
-		c.starved.Add(1)
 	}
 }
 
@@ -100,7 +103,21 @@ func (c *crowd) count(errorCode int16) {
 	}
 }
 
-// startCrowd connects all clients, calls limit, and lets them work for loadTime.
+// awaitServed returns when each consumer is served, but not before loadTime, or when the load has ended.
+func (c *crowd) awaitServed() {
+	for next := time.After(loadTime); ; next = time.After(time.Second) {
+		select {
+		case <-c.ctx.Done():
+			return
+		case <-next:
+		}
+		if c.starved.Load() == 0 {
+			return
+		}
+	}
+}
+
+// startCrowd connects all clients, calls limit, and starts the load.
 func startCrowd(t *testing.T, p *pods, dial func(*testing.T, string) *rawconn.Conn, limit func()) *crowd {
 	t.Helper()
 	led := p.createWide(t, idlePartition)
@@ -131,8 +148,9 @@ func startCrowd(t *testing.T, p *pods, dial func(*testing.T, string) *rawconn.Co
 			})
 		}
 	}
+	c.starved.Store(int64(consumers * len(led)))
 	limit()
-	ctx, cancel := context.WithTimeout(t.Context(), loadTime)
+	ctx, cancel := context.WithTimeout(t.Context(), maxLoadTime)
 	t.Cleanup(cancel)
 	context.AfterFunc(ctx, func() {
 		for _, conn := range conns {
@@ -141,6 +159,10 @@ func startCrowd(t *testing.T, p *pods, dial func(*testing.T, string) *rawconn.Co
 	})
 	c.ctx = ctx
 	close(begin)
+	c.clients.Go(func() {
+		c.awaitServed()
+		cancel()
+	})
 	return c
 }
 
@@ -213,12 +235,14 @@ func TestBrokersShortOfCPUAreOnlySlow(t *testing.T) {
 				before = p.disruptions(t)
 				limit(t, p)
 			})
+			began := time.Now()
 			probes := c.failedProbes(t, p)
 			c.clients.Wait()
+			seconds := time.Since(began).Seconds()
 			p.limitCPU(t, 0, 0, 0)
 			slices.Sort(c.waits)
-			t.Logf("%.0f partitions polled and %.0f batches produced a second; the producers' median wait is %v",
-				float64(c.polled.Load())/loadTime.Seconds(), float64(len(c.waits))/loadTime.Seconds(), c.waits[len(c.waits)/2])
+			t.Logf("for %.0f s, %.0f partitions polled and %.0f batches produced a second; the producers' median wait is %v",
+				seconds, float64(c.polled.Load())/seconds, float64(len(c.waits))/seconds, c.waits[len(c.waits)/2])
 			wantAlive(t, p.Brokers...)
 			for what, count := range map[string]int64{
 				"ended sessions and elections": p.disruptions(t) - before, "failed probes": int64(probes),
