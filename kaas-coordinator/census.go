@@ -8,6 +8,10 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 )
 
+// maxListedID is the longest id, in bytes, of a group whose offsets a census lists. Each series of a
+// metric repeats it.
+const maxListedID = 1024
+
 // Census counts what the slots that are served here hold, for metrics.
 type Census struct {
 	Groups map[group.State]int
@@ -99,6 +103,10 @@ func (c *Coordinator) addGroup(census *Census, g *rankedGroup, maxOffsets int) {
 	}
 	census.Members += g.members
 	census.SharePartitions += g.sharePartitions
+	if len(g.id) > maxListedID {
+		census.OmittedOffsets += g.offsets + g.uncommitted
+		return
+	}
 	c.addOffsets(census, g, maxOffsets)
 }
 

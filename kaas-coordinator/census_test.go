@@ -2,6 +2,7 @@ package coordinator_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -30,6 +31,18 @@ func TestCensusIsBounded(t *testing.T) {
 			if want > 0 && (census.Offsets[0].Group != "a" || census.Offsets[0].Offset != 5) {
 				t.Errorf("at most %d begins with %+v", bound, census.Offsets[0])
 			}
+		}
+	})
+}
+
+func TestCensusOmitsAGroupWithAVeryLongID(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := start(t, prepared(t), coordinator.Options{Slots: 1}, "a")
+		for _, length := range []int{1024, 1025} {
+			must.Succeed(t, p.commit(strings.Repeat("g", length), commitOf("t", 0, 5)))
+		}
+		if census := p.Census(100); len(census.Offsets) != 1 || len(census.Offsets[0].Group) != 1024 || census.OmittedOffsets != 1 {
+			t.Errorf("%d offsets are listed, and %d omitted", len(census.Offsets), census.OmittedOffsets)
 		}
 	})
 }
