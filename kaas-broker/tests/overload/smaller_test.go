@@ -21,7 +21,7 @@ var withACLs = map[string]string{
 
 // metadataKinds are what every broker must load. Each function stores a portion.
 var metadataKinds = map[string]func(bootstrap string, portion int) error{
-	"users": addUsers, "ACLs": addACLs, "quotas": addQuotas, "topic settings": addTopicWithSettings,
+	"users": addUsers, "ACLs": addACLs, "quotas": addQuotas, "subscriptions": addSubscription, "topic settings": addTopicWithSettings,
 }
 
 const entriesOfPortion = 1000
@@ -71,6 +71,20 @@ func addQuotas(bootstrap string, portion int) error {
 	return kerr.ErrorForCode(response.Entries[0].ErrorCode)
 }
 
+func addSubscription(bootstrap string, portion int) error {
+	long := strings.Repeat("a.b,", 7500) + "a.b"
+	response, err := ask[*kmsg.IncrementalAlterConfigsResponse](bootstrap, &kmsg.IncrementalAlterConfigsRequest{
+		Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+			ResourceType: kmsg.ConfigResourceTypeClientMetrics, ResourceName: fmt.Sprint("subscription-", portion),
+			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "metrics", Value: &long}},
+		}},
+	})
+	if err != nil {
+		return err
+	}
+	return kerr.ErrorForCode(response.Resources[0].ErrorCode)
+}
+
 func addTopicWithSettings(bootstrap string, portion int) error {
 	long := strings.Repeat("0:1,", 7500) + "0:1"
 	setting := kmsg.CreateTopicsRequestTopicConfig{Name: "leader.replication.throttled.replicas", Value: &long}
@@ -118,6 +132,9 @@ func TestMetadataBeyondTheMemoryIsRefused(t *testing.T) {
 			p := startPods(t, 1, 128*mib, withACLs)
 			if portions := fill(t, p, add); portions < 5 {
 				t.Errorf("only %d portions fit", portions)
+			}
+			if name != "topic settings" {
+				p.wantProblem(t, "ShortOfMemory", "users take most")
 			}
 			p.restartWith(t, p.Brokers[0].Kill, 128*mib)
 			p.createWide(t, 1)

@@ -4,6 +4,7 @@ import (
 	"math"
 	"runtime/debug"
 	"sync/atomic"
+	"time"
 )
 
 const (
@@ -41,7 +42,7 @@ const (
 	FetchSessions
 	Members
 	Coordinator
-	Users // with their ACLs and quotas
+	Users // with their ACLs and quotas, and the dynamic settings of all but topics
 	TopicSettings
 	consumerCount
 )
@@ -80,9 +81,10 @@ func (c Consumer) String() string { return consumers[c].name }
 //     Only growth is refused.
 //   - No method blocks or takes a lock, so a consumer may call them under its own.
 type MemoryBudget struct {
-	total  int64
-	usable float64
-	used   [consumerCount]atomic.Pointer[func() int64]
+	total   int64
+	usable  float64
+	used    [consumerCount]atomic.Pointer[func() int64]
+	refused [consumerCount]atomic.Pointer[time.Time]
 }
 
 // NewMemoryBudget divides so many bytes; 0 stands for an unknown size.
@@ -141,6 +143,17 @@ func (b *MemoryBudget) Used(c Consumer) int64 {
 // Limit is up to how many bytes a consumer may grow beside the others.
 func (b *MemoryBudget) Limit(c Consumer) int64 {
 	return min(b.beside(c, statePart), b.part(consumers[c].most))
+}
+
+// NoteRefusal records that a consumer's growth was refused.
+func (b *MemoryBudget) NoteRefusal(c Consumer) { b.refused[c].Store(new(time.Now())) }
+
+// LastRefusal is the time of the latest NoteRefusal, or zero.
+func (b *MemoryBudget) LastRefusal(c Consumer) time.Time {
+	if at := b.refused[c].Load(); at != nil {
+		return *at
+	}
+	return time.Time{}
 }
 
 // TakeoverLimit is the higher limit for state that is already stored.

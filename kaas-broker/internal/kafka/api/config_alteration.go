@@ -145,7 +145,7 @@ func (h *Handlers) alterSettings(ctx context.Context, all []*alteration, validat
 	defer end()
 	// Like those of topics, settings are answered once they are durable: they revoke no access.
 	defer worktime.Pause(ctx)()
-	if _, err := h.Policies.Change(ctx, edit); err != nil && !errors.Is(err, errNothingNew) && !errors.Is(err, active.ErrUnconfirmed) {
+	if _, err := h.Policies.Change(ctx, h.withinMemory(edit)); err != nil && !errors.Is(err, errNothingNew) && !errors.Is(err, active.ErrUnconfirmed) {
 		for _, a := range planned {
 			if a.err == nil {
 				a.err = err

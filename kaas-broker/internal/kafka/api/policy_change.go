@@ -12,20 +12,26 @@ import (
 )
 
 // changePolicy carries an edit out for a request that has no time of its own, and returns when it
-// is durable. It refuses growth beyond the memory budget, because every broker must load the result.
+// is durable.
 func (h *Handlers) changePolicy(ctx context.Context, edit func(next *policy.Policy) error) error {
 	ctx, end := context.WithTimeout(ctx, alterTimeout)
 	defer end()
 	defer worktime.Pause(ctx)()
-	_, err := h.Policies.Change(ctx, func(next *policy.Policy) error {
+	_, err := h.Policies.Change(ctx, h.withinMemory(edit))
+	return err
+}
+
+// withinMemory makes an edit refuse growth beyond the memory budget, because every broker must load the result.
+func (h *Handlers) withinMemory(edit func(next *policy.Policy) error) func(*policy.Policy) error {
+	return func(next *policy.Policy) error {
 		before := access.MemoryOf(next)
 		if err := edit(next); err != nil {
 			return err
 		}
-		if after := access.MemoryOf(next); after > before && after > h.Memory.Limit(limits.Users) {
-			return refuse(kerr.PolicyViolation, "short of memory: the brokers' %d MiB hold no more users, ACLs and quotas", h.Memory.Total()>>20)
+		if after := access.MemoryOf(next); after <= before || after <= h.Memory.Limit(limits.Users) {
+			return nil
 		}
-		return nil
-	})
-	return err
+		h.Memory.NoteRefusal(limits.Users)
+		return refuse(kerr.PolicyViolation, "short of memory: the brokers' %d MiB hold no more users, ACLs, quotas and dynamic settings", h.Memory.Total()>>20)
+	}
 }

@@ -40,6 +40,7 @@ func (b *Broker) resourceProblems() (f findings) {
 		{server.ShortOfRequests, "large requests wait"},
 		{b.Members.LastRefusal(), "new group members are refused"},
 		{b.Groups.LastRefusal(), "new groups, offsets and transactional ids are refused"},
+		{b.Memory.LastRefusal(limits.Users), "new users, ACLs, quotas and dynamic settings are refused"},
 	} {
 		if time.Since(shortage.at) < shortageMemory {
 			effects = append(effects, shortage.effect)
