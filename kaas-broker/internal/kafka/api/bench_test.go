@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-codec"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -120,6 +121,9 @@ func BenchmarkMetadata(b *testing.B) {
 // TestAllocations guards the hot paths: what they allocate does not grow with the records, and
 // stays small.
 func TestAllocations(t *testing.T) {
+	if testtier.Race() {
+		t.Skip("with the race detector, sync.Pool drops its items at random")
+	}
 	b := newBench(t)
 	topic := b.topic("t", 1)
 	measure := func(request kmsg.Request, before func()) float64 {
