@@ -43,7 +43,7 @@ type row struct {
 	highest func() int16  // the highest version that is offered now
 	meter   *apiMeter
 	// lastLarge is the size of the latest response whose buffer exceeded keptEnvelope.
-	lastLarge atomic.Int64
+	lastLarge *atomic.Int64
 }
 
 // newGate builds the table. Rows must have been checked by Config.validate.
@@ -72,7 +72,7 @@ func newGate(c Config, m *meters) *gate {
 
 func (g *gate) add(api API, m *meters) {
 	spec, _ := codec.Latest().Lookup(api.Key)
-	g.rows[api.Key] = &row{API: api, spec: spec, highest: offeredVersions(api, spec), meter: m.forAPI(spec)}
+	g.rows[api.Key] = &row{API: api, spec: spec, highest: offeredVersions(api, spec), meter: m.forAPI(spec), lastLarge: new(atomic.Int64)}
 }
 
 // find reads the header of a frame and chooses its row. Every error closes the connection, as Kafka
