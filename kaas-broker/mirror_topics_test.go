@@ -124,6 +124,25 @@ func TestMirrorResync(t *testing.T) {
 	})
 }
 
+func TestMirrorStatusOfNamedTopics(t *testing.T) {
+	playMirrored(t, 1, func(m *mirrored) {
+		must.Succeed(m.t, m.tryCreate())
+		m.awaitTopic("in", adminapi.StateMirroring, "")
+		id := m.awaitTopic("out", adminapi.StateMirroring, "").ID
+		ask := func(topics ...string) []adminapi.MirrorTopic {
+			all, err := operate(m.fixture, m.at, adminapi.OpDescribeMirrors, adminapi.MirrorQuery{Name: mirrorName, Topics: topics})
+			must.Succeed(m.t, err)
+			return all[0].Topics
+		}
+		if got := ask("out"); len(got) != 1 || got[0].ID != id {
+			m.t.Errorf("for one topic: %+v", got)
+		}
+		if got := ask("out", "mistyped"); len(got) != len(ask()) || len(got) < 2 {
+			m.t.Errorf("with an unknown topic: %+v", got)
+		}
+	})
+}
+
 func TestMirrorRefusals(t *testing.T) {
 	playMirrored(t, 1, func(m *mirrored) {
 		for _, bad := range []struct{ key, value, message string }{

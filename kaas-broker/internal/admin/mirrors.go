@@ -16,7 +16,7 @@ import (
 type Mirrors interface {
 	Change(ctx context.Context, name string, keys map[string]string, validateOnly bool) error
 	// Describe describes one mirror, or for "" all.
-	Describe(ctx context.Context, name string) ([]adminapi.MirrorStatus, error)
+	Describe(ctx context.Context, query adminapi.MirrorQuery) ([]adminapi.MirrorStatus, error)
 	Check(ctx context.Context, name string, askSource bool) ([]adminapi.Finding, error)
 	LocalRecords(ctx context.Context, name, topicID string) ([]adminapi.LocalRecords, error)
 	// Inherited has the settings that topics have from the defaults of a source, by topic.
@@ -49,7 +49,7 @@ func mirrorRecord(r adminapi.MirrorChange, _ adminapi.None, err error) record {
 func (c *call) describeMirrors(ctx context.Context, query adminapi.MirrorQuery) ([]adminapi.MirrorStatus, error) {
 	ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
 	defer cancel()
-	return c.Mirrors.Describe(ctx, query.Name)
+	return c.Mirrors.Describe(ctx, query)
 }
 
 // checkMirror needs more than Describe, because the findings have settings of both clusters.

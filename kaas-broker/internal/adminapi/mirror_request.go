@@ -86,6 +86,8 @@ const (
 // MirrorQuery asks for the status of a mirror. Without a name it asks for all, sorted by name.
 type MirrorQuery struct {
 	Name string `json:"name,omitempty"`
+	// Topics allow a status with nothing but them, if the mirror has copied them all.
+	Topics []string `json:"topics,omitempty"`
 }
 
 // MirrorCheck asks for the findings about a mirror, for which the controller reads the source.

@@ -22,8 +22,9 @@ const mirrorPollInterval = 250 * time.Millisecond
 var errNoMirrors = errors.New("this cluster has no mirrors: it is not kaas; --bootstrap-server must name the kaas that holds the copy")
 
 // Mirrors returns the status of one mirror, or of all if the name is empty.
-func (c *Client) Mirrors(ctx context.Context, name string) ([]adminapi.MirrorStatus, error) {
-	all, err := Call(ctx, c, adminapi.OpDescribeMirrors, adminapi.MirrorQuery{Name: name})
+// topics are those of adminapi.MirrorQuery.
+func (c *Client) Mirrors(ctx context.Context, name string, topics ...string) ([]adminapi.MirrorStatus, error) {
+	all, err := Call(ctx, c, adminapi.OpDescribeMirrors, adminapi.MirrorQuery{Name: name, Topics: topics})
 	if err == nil && name != "" && len(all) != 1 {
 		err = ErrNoAnswer
 	}
@@ -31,8 +32,8 @@ func (c *Client) Mirrors(ctx context.Context, name string) ([]adminapi.MirrorSta
 }
 
 // Mirror returns the status of a mirror. The name must not be empty.
-func (c *Client) Mirror(ctx context.Context, name string) (*adminapi.MirrorStatus, error) {
-	all, err := c.Mirrors(ctx, name)
+func (c *Client) Mirror(ctx context.Context, name string, topics ...string) (*adminapi.MirrorStatus, error) {
+	all, err := c.Mirrors(ctx, name, topics...)
 	if err != nil {
 		return nil, err
 	}
@@ -172,7 +173,11 @@ func (c *Client) ChangeMirror(ctx context.Context, name string, action Action, k
 
 // ResyncTopics soft-deletes topics, and has the mirror copy them again.
 func (c *Client) ResyncTopics(ctx context.Context, name string, names []string, dryRun bool) ([]Outcome, error) {
-	s, err := c.Mirror(ctx, name)
+	var filter []string
+	if len(names) <= maxFilterTopics {
+		filter = names
+	}
+	s, err := c.Mirror(ctx, name, filter...)
 	if err != nil {
 		return nil, err
 	}

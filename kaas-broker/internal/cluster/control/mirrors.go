@@ -48,15 +48,15 @@ func (m Mirrors) Change(ctx context.Context, name string, keys map[string]string
 }
 
 // Describe implements api.Mirrors.
-func (m Mirrors) Describe(ctx context.Context, name string) ([]adminapi.MirrorStatus, error) {
+func (m Mirrors) Describe(ctx context.Context, query adminapi.MirrorQuery) ([]adminapi.MirrorStatus, error) {
 	term, err := m.controller.awaitTerm(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if name == "" {
+	if query.Name == "" {
 		return term.mirrors.Statuses(), nil
 	}
-	status, err := term.mirrors.Status(name)
+	status, err := term.mirrors.Status(query.Name, query.Topics...)
 	return []adminapi.MirrorStatus{status}, err
 }
 

@@ -131,10 +131,16 @@ func (g *Manager) forget(m *mirror) {
 }
 
 // Status describes a mirror from memory.
-func (g *Manager) Status(name string) (adminapi.MirrorStatus, error) {
+// topics are those of adminapi.MirrorQuery.
+func (g *Manager) Status(name string, topics ...string) (adminapi.MirrorStatus, error) {
 	m, err := g.find(name)
 	if err != nil {
 		return adminapi.MirrorStatus{}, err
+	}
+	if len(topics) > 0 {
+		if copies := m.describeCopies(topics); copies != nil {
+			return adminapi.MirrorStatus{Name: name, Topics: copies}, nil
+		}
 	}
 	return m.status(), nil
 }

@@ -43,10 +43,30 @@ func (m *mirror) status() (status adminapi.MirrorStatus) {
 }
 
 // statusOf needs the mirror's mutex.
-func (m *mirror) statusOf(o *observations) adminapi.MirrorStatus {
+func (m *mirror) statusOf(o *observations) adminapi.MirrorStatus { return m.viewOf(o).build() }
+
+func (m *mirror) viewOf(o *observations) *view {
 	d := m.definition()
-	v := view{m, o, d, cmp.Or(o.errors[:]...), selector(d, d.Promotions...)}
-	return v.build()
+	return &view{m, o, d, cmp.Or(o.errors[:]...), selector(d, d.Promotions...)}
+}
+
+// describeCopies returns these topics in order, or nil if one of them is not a copy of this mirror.
+func (m *mirror) describeCopies(names []string) (topics []adminapi.MirrorTopic) {
+	var rows []*assignment.Topic
+	for _, name := range slices.Sorted(slices.Values(names)) {
+		row, found := m.Assignments.Current().Named(name)
+		if !found || row.Mirror.Name != m.name || !row.HoldsName() {
+			return nil
+		}
+		rows = append(rows, row)
+	}
+	m.observe(func(o *observations) {
+		v := m.viewOf(o)
+		for _, row := range rows {
+			topics = append(topics, v.topic(row))
+		}
+	})
+	return topics
 }
 
 func (v *view) build() adminapi.MirrorStatus {
