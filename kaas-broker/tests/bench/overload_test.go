@@ -1,25 +1,12 @@
 package main
 
 import (
-	"fmt"
 	"io"
 	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
-
-func TestPerformancePageOfOverloads(t *testing.T) {
-	var run filerReport
-	readRun(t, "overload.json", &run)
-	page := newTable("workload", "server", "MB/s", "s", "MB moved", "producers' share", "fences, elections, standbys", "small producer's p99, s")
-	for _, m := range run.Measurements {
-		o := m.Overload
-		page.add("`"+m.Workload+"`", m.Server, fmt.Sprint(o.Speed), m.overloadTime(), number(readMegabytes(m)+float64(m.WrittenBytes)/1e6),
-			fmt.Sprintf("%.2f", producersShare(m)), fmt.Sprintf("%d, %d, %d", o.Fences, o.Elections, o.Standbys), number(m.P99/1000))
-	}
-	checkResults(t, map[string]string{"benchmarks/overload.json": page.String()})
-}
 
 func TestOverloadsRunOnlyOnRequest(t *testing.T) {
 	for args, want := range map[string]int{"-filer": 0, "-filer -works one,flood": 1, "-filer -works overload": len(overloads())} {

@@ -25,7 +25,6 @@ func TestPerformancePage(t *testing.T) {
 		"benchmarks/filer-limits.json": fileServerTable(t, "filer-limits.json"),
 		"benchmarks/glusterfs.json":    brokerTable(t, "glusterfs.json").String(),
 		"benchmarks/backlog.json":      backlog.table(false),
-		"benchmarks/share.json":        shareTable(t),
 	})
 	checkTables(t, "performance.md", map[string]string{
 		"benchmarks":                  "All timed tables but those of failovers and compressed batches were measured at " + strings.Join(origins(t, ""), ", or at ") + ".\n",
@@ -220,22 +219,6 @@ func brokerTable(t *testing.T, file string) comparison {
 		{"crash recovery, s", recovery, lower},
 		{"peak memory, MB", peakMemory, lower},
 	})
-}
-
-func shareTable(t *testing.T) string {
-	t.Helper()
-	var run report
-	readRun(t, "share.json", &run)
-	var rows []pageRow
-	for _, line := range shareRows() {
-		better := lower
-		if line.unit == "records/s" {
-			better = higher
-		}
-		title := strings.Replace(line.title, " : idle broker", " against an idle broker", 1)
-		rows = append(rows, pageRow{title + ", " + line.unit, line.metric, better})
-	}
-	return medianTable(run, rows).String()
 }
 
 func fileServerTable(t *testing.T, file string) string {

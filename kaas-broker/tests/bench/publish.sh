@@ -13,7 +13,7 @@ events=drain,crash,crash-controller,restart
 replicated=$(echo cluster-{produce,consume,steady}{,-tls} | tr ' ' ,)
 # The README's parts come first. Parts that are not listed leave their report in $runs.
 published=(failover-busy filer backlog glusterfs local-disk
-  compressed failover filer-limits overload replicated share site wide)
+  compressed failover filer-limits replicated site wide)
 failed=()
 
 # measure TARGET ROUNDS FLAGS
@@ -33,7 +33,7 @@ for part; do
   backlog) measure bench 3 -backlog ;;
   compressed) measure bench 3 "-contestants kaas,kafka-cache -works compressed" ;;
   failover) measure bench-filer 1 "-contestants kaas -works crash-idle,crash-controller-idle,crash-frozen" ;;
-  failover-busy) measure bench-filer 3 "-busy -half-kafka -contestants kaas,kafka-cache -works $events" ;;
+  failover-busy) measure bench-filer 1 "-busy -half-kafka -contestants kaas,kafka-cache -works $events" ;;
   failover-clients)
     make canary-clients
     measure bench-filer 1 "-scale 0 -duration 4s -clients all -contestants kaas,kafka-cache -works $events,drain-slow"
@@ -51,7 +51,7 @@ for part; do
   restarts) make bench-cluster BENCH="-works restarts" ;;
   sessions) measure bench 3 "-contestants kaas,kafka-cache -works 'fetch session'" ;;
   site) measure bench-filer 1 "-contestants kaas,kaas-interval,kaas-interval-100,kaas-interval-500 -works site" ;;
-  wide) measure bench 1 "-contestants kaas,kafka-cache -works 'small batches'" ;;
+  wide) measure bench 3 "-contestants kaas,kafka-cache -works 'small batches'" ;;
   share) measure bench 1 -share ;;
   streams) measure bench 3 "-works streams" ;;
   tiering) ROUNDS=1 measure bench 1 -tiering ;;
