@@ -19,8 +19,9 @@ import (
 
 const (
 	// reachTimeout is how long a broker has to accept a connection and answer. Only a client can see
-	// a network between clients and a broker that fails for seconds at a time.
-	reachTimeout = 4 * time.Second
+	// a network between clients and a broker that fails for seconds at a time. kaas status has already
+	// waited for promptTimeout, and both together must notice an outage of five seconds.
+	reachTimeout = 3 * time.Second
 	// causeTimeout bounds the search for a cause, because a broker may be frozen.
 	causeTimeout = time.Second
 )
