@@ -114,6 +114,9 @@ func TestClientsOutliveBrokersOfACluster(t *testing.T) {
 		streams = append(streams, s)
 		feeders.Go(func() {
 			for ; !fed.Load(); time.Sleep(5 * time.Millisecond) {
+				if int64(len(s.sent))-s.witness.readings() > maxUnread {
+					continue
+				}
 				r := record{Key: p.name, Value: fmt.Sprint(len(s.sent))}
 				s.sent = append(s.sent, r)
 				if err := s.writer.send(r); err != nil {
@@ -144,6 +147,9 @@ func TestClientsOutliveBrokersOfACluster(t *testing.T) {
 		s.finish()
 	}
 }
+
+// maxUnread keeps a producer that is short of CPU from collecting more records than it can send before its end.
+const maxUnread = 300
 
 // goOn waits until each client has read 100 more records, and tells how long each one took.
 func goOn(t *testing.T, streams []*stream) string {
