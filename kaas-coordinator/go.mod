@@ -4,8 +4,8 @@ go 1.27.0
 
 require (
 	github.com/google/uuid v1.6.0
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270109031814-02e034c50a89
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270109031814-02e034c50a89
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270109062358-1707a013244f
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270109062358-1707a013244f
 	github.com/rs/zerolog v1.36.0
 )
 
