@@ -139,7 +139,7 @@ func TestLateMarkerIsFound(t *testing.T) {
 		"offsets by markers without identity": {
 			File: "../../../kaas-coordinator/marker.go",
 			Old:  "if found && m.Identity <= last.Identity {",
-			New:  "if found && false {",
+			New:  "if found && false && m.Identity <= last.Identity {",
 		},
 	}, playLateMarker)
 }
