@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
 )
 
@@ -33,14 +34,19 @@ func playLateMarker(t *testing.T, seed uint64) {
 	p.end(true) // opens the connection on which the late marker waits
 	p.stage(2)
 
-	heal := r.cluster.Inject(r.cluster.isolate(old, Trouble{Kind: CutPeer, Other: groups.Node}))
+	// A commit first asks the group's broker about damage, so the cut begins while the decision is stored.
+	const fileCall = 200 * time.Millisecond
+	speedUp := r.cluster.Inject(old.Mount(testcluster.ClusterDir).Delay(fileCall))
+	cut := r.cluster.isolate(old, Trouble{Kind: CutPeer, Other: groups.Node})
+	time.AfterFunc(fileCall/2, func() { cut(true) })
 	p.end(true)
+	speedUp()
 	old.Freeze(true)
 	for p.coordinator(p.transactionalID, transactionKey) == old {
 		time.Sleep(50 * time.Millisecond)
 	}
 	p.stage(3)
-	heal()
+	cut(false)
 	old.Freeze(false)
 	time.Sleep(5 * time.Second)
 	p.end(false)
