@@ -84,10 +84,10 @@ func TestInterruptionMistakesAreFound(t *testing.T) {
 
 // A model that only allowed these outcomes would pass their scripts without them.
 func TestOutcomeMistakesAreFound(t *testing.T) {
-	testtier.Soak(t)
 	if bubble.Inside(t, playScript) {
 		return
 	}
+	testtier.Soak(t)
 	program := bubble.Build(t,
 		bubble.Change{File: internal + "offline/repair/remote_topics.go", Old: "row.KeepFor = max(row.KeepFor, keepUnlisted)"},
 		bubble.Change{File: "../../../kaas-coordinator/evict.go", Old: "g.machine.Evict(g.led.streamsEnv(g.id), topic)"})
