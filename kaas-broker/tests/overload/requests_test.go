@@ -238,3 +238,22 @@ func TestPollingConnectionsWaitForMemory(t *testing.T) {
 	must.Succeed(t, err)
 	wantAlive(t, p.Brokers...)
 }
+
+// Consoles describe the settings of all topics in one request.
+func TestSettingsOfAllTopicsFitIntoOneResponse(t *testing.T) {
+	testtier.Nightly(t)
+	const topics = 1100 // almost as many as these brokers accept
+	p := startPods(t, 3, 128*mib, nil)
+	describe := &kmsg.DescribeConfigsRequest{Version: 4, IncludeSynonyms: true}
+	for i := range topics {
+		name := fmt.Sprint("topic-", i)
+		must.Succeed(t, createTopic(p.Brokers[0].Bootstrap(), name, 1))
+		describe.Resources = append(describe.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name})
+	}
+	response, err := ask[*kmsg.DescribeConfigsResponse](p.Brokers[0].Bootstrap(), describe)
+	must.Succeed(t, err)
+	if last := response.Resources[topics-1]; last.ErrorCode != 0 || len(last.Configs) == 0 {
+		t.Errorf("the last topic has error code %d and %d settings", last.ErrorCode, len(last.Configs))
+	}
+	wantAlive(t, p.Brokers...)
+}

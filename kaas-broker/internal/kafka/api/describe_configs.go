@@ -40,8 +40,17 @@ import (
 // could cause 100 KB of response.
 const maxRepeats = 100
 
-// configBytes is the approximate response size of one setting, with its documentation.
-const configBytes = 300
+// configBytes is the approximate response size of one setting.
+func configBytes(request *kmsg.DescribeConfigsRequest) int {
+	size := 80
+	if request.IncludeSynonyms {
+		size += 80
+	}
+	if request.IncludeDocumentation {
+		size += 140
+	}
+	return size
+}
 
 func (h *Handlers) describeConfigs(ctx context.Context, r *protocol.Request, request *kmsg.DescribeConfigsRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.DescribeConfigsResponse](request)
@@ -101,6 +110,8 @@ func (h *Handlers) sizeOfConfigs(request *kmsg.DescribeConfigsRequest) int {
 			for _, value := range topic.Overrides {
 				size += 2 * len(value) // as the value and as a synonym
 			}
+		} else if resource.kind == kmsg.ConfigResourceTypeTopic {
+			keys = 1 // for its error
 		} else if resource.kind == kmsg.ConfigResourceTypeGroupConfig {
 			keys = len(groupconfig.Keys())
 		} else if resource.kind == kmsg.ConfigResourceTypeBroker {
@@ -112,7 +123,7 @@ func (h *Handlers) sizeOfConfigs(request *kmsg.DescribeConfigsRequest) int {
 		if names := len(wanted.ConfigNames); names > 0 && !slices.Contains(wanted.ConfigNames, "kaas.*") {
 			keys = min(keys, names)
 		}
-		size += configBytes * keys
+		size += configBytes(request) * keys
 	}
 	return size
 }
