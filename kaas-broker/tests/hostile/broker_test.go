@@ -25,8 +25,9 @@ func start(t *testing.T, options harness.Options) *harness.Broker {
 	t.Helper()
 	harness.NeedKaas(t)
 	options.Orderly = true
-	// The broker's limits follow its memory, so this gives it the chart's 1 GiB on any machine.
-	options.Env = append(options.Env, "GOMEMLIMIT=922MiB")
+	// The broker's limits follow its memory, so this gives it the chart's 1 GiB on any machine,
+	// unless the test sets another limit.
+	options.Env = append([]string{"GOMEMLIMIT=922MiB"}, options.Env...)
 	return harness.Start(t, options)
 }
 

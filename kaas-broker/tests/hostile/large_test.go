@@ -16,7 +16,7 @@ func TestManyOfTheLargestRequests(t *testing.T) {
 	testtier.Nightly(t)
 	metadata := kmsg.NewPtrMetadataRequest()
 	metadata.Version = 8
-	for len(metadata.Topics) < 16*mib/103 {
+	for len(metadata.Topics) < 14*mib/103 { // almost all the memory for requests
 		name := string(make([]byte, 100))
 		metadata.Topics = append(metadata.Topics, kmsg.MetadataRequestTopic{Topic: &name})
 	}

@@ -69,8 +69,8 @@ const connectionBound = 30 << 10
 
 func TestThousandsOfConnections(t *testing.T) {
 	testtier.Nightly(t)
-	const size = 10_000
-	broker := start(t, harness.Options{Mode: harness.Dev})
+	const size = 10_000 // which need a limit of 2 GiB
+	broker := start(t, harness.Options{Mode: harness.Dev, Env: []string{"GOMEMLIMIT=1843MiB"}})
 	w := watch(t, broker, size*2*connectionBound+100*mib)
 	runBeside(t, broker.Bootstrap())
 	program := exec.CommandContext(t.Context(), os.Args[0])

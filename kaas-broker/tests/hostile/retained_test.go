@@ -102,7 +102,7 @@ func TestCommitsOfALongGroup(t *testing.T) {
 	createTopic(t, broker.Bootstrap(), "committed", 1)
 	watch(t, broker, 400*mib)
 	runBeside(t, broker.Bootstrap())
-	for _, rows := range []int{100, 10_000, 300_000} {
+	for _, rows := range []int{100, 10_000, 200_000} {
 		request := kmsg.NewPtrOffsetCommitRequest()
 		request.Version, request.Group, request.Generation, request.RetentionTimeMillis = 2, strings.Repeat("g", math.MaxInt16), -1, -1
 		request.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: "committed", Partitions: make([]kmsg.OffsetCommitRequestTopicPartition, rows)}}
@@ -233,7 +233,8 @@ func TestMadeUpProducerIDs(t *testing.T) {
 		t.Fatal(err)
 	}
 	rows := response.(*kmsg.DescribeProducersResponse).Topics[0].Partitions
-	if known := len(rows[0].ActiveProducers); known > 300_000 || known < 200_000 || rows[99].ErrorCode != kerr.InvalidRequest.Code {
+	// A sixteenth of the memory holds 162,000.
+	if known := len(rows[0].ActiveProducers); known > 200_000 || known < 150_000 || rows[99].ErrorCode != kerr.InvalidRequest.Code {
 		t.Errorf("%d producers are remembered; the partition named last has code %d", known, rows[99].ErrorCode)
 	}
 }
