@@ -71,8 +71,12 @@ func isLost(err error) bool {
 // locate looks for a partition whose location could not be opened with the error cause. Its results are
 // those of search. A slot never moves, so no volume is searched for it: a missing directory is lost
 // at once, provided that Slots.Replace can make a new one.
-func (m *Manager) locate(ctx context.Context, at place, location assignment.Location, cause error) error {
+func (m *Manager) locate(ctx context.Context, k assignment.Key, at place, location assignment.Location, cause error) error {
 	if topic, is := at.(topicPlace); is {
+		// The old directory of a move goes once the controller has the new one, which may be news here.
+		if moved, is := errors.AsType[*storage.MovedError](m.checkAssigned(k, at, location)); is {
+			return moved
+		}
 		return m.search(ctx, topic, location, cause)
 	}
 	if errors.Is(cause, errNoDirectory) && m.options.Slots.Replace != nil {

@@ -1,6 +1,7 @@
 package ownership_test
 
 import (
+	"bytes"
 	"context"
 	"io/fs"
 	"slices"
@@ -9,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
@@ -81,6 +84,26 @@ func TestPartitionIsFoundWithAnOldAssignment(t *testing.T) {
 				t.Errorf("recorded in %v", location)
 			}
 		})
+	})
+}
+
+// The old directory goes as soon as the controller has the move, which another broker may learn later.
+// That is no reason to warn of a lost partition.
+func TestMoveThatTheCatalogLacksIsNotSearched(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, before, after := afterMove(t)
+		var logged bytes.Buffer
+		o := ownership.Options{Logger: zerolog.New(zerolog.SyncWriter(&logged)).Level(zerolog.WarnLevel), CheckAssigned: func() error {
+			b.catalog.Update([]*catalog.Topic{after}, nil)
+			return nil
+		}}
+		b.manage(o, func(b *bench) { b.catalog.Update([]*catalog.Topic{before}, nil) }, func(b *bench) {
+			b.led(before, 0)
+			must.Succeed(t, b.readable(after, 1))
+		})
+		if logged.Len() > 0 {
+			t.Error(logged.String())
+		}
 	})
 }
 

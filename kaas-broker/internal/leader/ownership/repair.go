@@ -212,7 +212,7 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (admina
 	lost := false
 	if errors.Is(err, errNoDirectory) {
 		// The directory is not at its location. It counts as lost only if no other volume can have it.
-		err = m.locate(ctx, at, location, err)
+		err = m.locate(ctx, e.key, at, location, err)
 		switch {
 		case !errors.Is(err, errLostDirectory): // it may be on another volume, so err is returned
 		case dryRun:

@@ -137,7 +137,7 @@ func (m *Manager) beginTakeoverLocked(e *entry, cancel context.CancelFunc, repai
 		// a find as a MovedError, which taken follows. A location that has lost the pointer of a
 		// move looks damaged, because its log ends too early.
 		if isLost(err) || damageOf(err) != nil {
-			err = m.locate(ctx, order.place, t.location, err)
+			err = m.locate(ctx, e.key, order.place, t.location, err)
 		}
 		cancel()
 		m.reportUnsafe(e.key, t.location, err)
