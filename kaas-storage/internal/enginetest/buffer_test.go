@@ -172,6 +172,21 @@ func TestBufferedAndWrittenGroupsAlternate(t *testing.T) {
 	})
 }
 
+// No sync follows a journaled group that the budget refuses, so its write must empty the buffer first.
+func TestGroupBeyondTheBudgetFollowsTheBuffer(t *testing.T) {
+	playBuffered(t, 8*bufferPage, 2, func(t *testing.T, s *bufferScene) {
+		large, small := s.logs[0], s.logs[1]
+		s.mustBuffer(10, small)
+		s.mustBuffer(6*bufferPage, large)
+		if writes, syncs := s.produce(bufferPage, small); writes != 2 || syncs != 0 {
+			t.Fatalf("beyond the budget: %d writes and %d syncs, want a write of the buffer and one of the group", writes, syncs)
+		}
+		s.mustBuffer(10, small)
+		s.expectAll(s.logs...)
+		s.failOver("b")
+	})
+}
+
 func TestBuffersAreSyncedWithinAMinute(t *testing.T) {
 	playBuffered(t, defaultBuffer, 30, func(t *testing.T, s *bufferScene) {
 		for range 2 {

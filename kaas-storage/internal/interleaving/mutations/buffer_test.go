@@ -9,7 +9,7 @@ func bufferRule(name, test, file, old, replacement string) mutation {
 var buffers = []mutation{
 	bufferRule("a group without a journal entry is buffered", "TestAcknowledgedWithoutASyncSurvivesAKill",
 		engine+"commitwrite.go", "kind == journaled && ", ""),
-	bufferRule("a write overtakes the buffer", "TestBufferedAndWrittenGroupsAlternate", engine+"commitwrite.go", "g.segment.Flush()", "error(nil)"),
+	bufferRule("a write overtakes the buffer", "TestGroupBeyondTheBudgetFollowsTheBuffer", engine+"commitwrite.go", "g.segment.Flush()", "error(nil)"),
 	bufferRule("a sync omits the buffer", "TestBufferedAndWrittenGroupsAlternate", engine+"internal/segment/write.go", "s.Flush()", "error(nil)"),
 	bufferRule("a failed write is ignored", "TestFailedWriteOfABufferEndsTheLeadership", writeBuffer, "_, f.failed = ", "_, _ = "),
 	bufferRule("buffered bytes are sent from the file", "TestSectionAcrossTheStartOfTheBuffer", engine+"section.go",
