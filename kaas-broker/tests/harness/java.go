@@ -29,7 +29,7 @@ func JavaSource(t testing.TB, version, program string, arguments ...string) Comm
 		libraries = filepath.Join(filepath.Dir(ShellTools(t, version)), "libs", "*")
 	}
 	return Command{
-		Program: javaFor(t, version),
+		Program: JavaFor(t, version),
 		Arguments: append([]string{
 			// These programs run for seconds, so the JVM's start is most of their cost.
 			"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData",
@@ -40,8 +40,8 @@ func JavaSource(t testing.TB, version, program string, arguments ...string) Comm
 	}
 }
 
-// javaFor returns a java program that runs that version of Kafka's libraries.
-func javaFor(t testing.TB, version string) string {
+// JavaFor returns a java program that runs that version of Kafka's libraries.
+func JavaFor(t testing.TB, version string) string {
 	t.Helper()
 	Find(t, "java")
 	folder := Command{Program: RigFile(t, "kafka/java.sh"), Arguments: []string{version}}.Run(t)

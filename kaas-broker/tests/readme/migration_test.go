@@ -67,7 +67,7 @@ func moveIn(t *testing.T, kaas securedKaas, old, moved *client) {
 	r.repeat("--groups")
 	r.run("copy-acls", "users add", "promote", "mirror delete")
 
-	compare(t, old, moved)
+	compare(t, old, moved, map[string]string{"message.timestamp.after.max.ms": "9223372036854775807"})
 	for topic := range migratedSettings {
 		must.Succeed(moved.t, equal("offsets of "+topic, offsets(moved.log(topic)), offsets(old.log(topic))))
 	}
@@ -134,7 +134,7 @@ func TestRecipeMirrorMaker(t *testing.T) {
 	mirror.Terminate(t, recipeTimeout)
 	r.run("Cutover.java copy")
 	r.shell("kaas config unset -t orders min.insync.replicas" + onKaas).Run(t) // MirrorMaker copies it, and a mirror does not
-	compare(t, old, moved)
+	compare(t, old, moved, nil)
 	continues(t, old, moved, moved.produce("orders", "on-kaas", 10))
 }
 
@@ -190,9 +190,12 @@ func awaitProblems(r *recipe, lines ...string) {
 }
 
 // compare checks records, settings, ACLs and quotas after a cutover.
-func compare(t *testing.T, from, to *client) {
+// inherited are the further defaults of the source that have become each topic's own settings.
+func compare(t *testing.T, from, to *client, inherited map[string]string) {
 	t.Helper()
-	for topic, want := range migratedSettings {
+	for topic, own := range migratedSettings {
+		want := maps.Clone(own)
+		maps.Copy(want, inherited)
 		if got, want := contents(to.log(topic)), contents(from.log(topic)); !slices.Equal(got, want) {
 			t.Errorf("%s has\n%s\nwant\n%s", topic, strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}

@@ -49,7 +49,7 @@ func needJVMs(t *testing.T) {
 func openRecipe(t *testing.T, page string, addresses ...string) *recipe {
 	t.Helper()
 	r, tools := openPage(t, "migrate/"+page, addresses...), harness.ShellTools(t, "3.7.2")
-	r.path = tools + ":" + r.path
+	r.path = tools + ":" + filepath.Dir(harness.JavaFor(t, "3.7.2")) + ":" + r.path
 	r.env = append(r.env, "KAFKA_HOME="+filepath.Dir(tools), "KAFKA_JIT=1", "KAFKA_HEAP=384m")
 	return r
 }
