@@ -38,6 +38,8 @@ func TestSystemdFilesPassTheDoctor(t *testing.T) {
 	command(harness.Find(t, "openssl"), "req -x509 -newkey rsa:2048 -nodes -subj /CN=broker -addext subjectAltName=IP:127.0.0.1 -keyout broker.key -out broker.crt").Run(t)
 	command(harness.Find(t, "restic"), "init").Run(t)
 	command("mkdir", "-p shared/kaas control/kaas").Run(t)
+	// A broker founds no cluster in an empty directory of a local disk.
+	command(backup.Program, "init --data-dir shared/kaas --cluster-dir control/kaas").Run(t)
 	succeeds := func(c harness.Command) {
 		harness.Eventually(t, time.Minute, func() error {
 			if result := c.Try(t); result.Status != 0 {
