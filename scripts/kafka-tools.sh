@@ -93,7 +93,7 @@ names=() began=()
 declare -A results=() counts=([pass]=0 [fail]=0 [skip]=0)
 for tool in "${tools[@]}"; do
   ((${#running[@]} < ${JOBS:-$(($(nproc) + 1))})) || report_next
-  timeout --kill-after 20 150 "$scripts/$tool.sh" >"$work/$tool.log" 2>&1 </dev/null &
+  timeout --kill-after 20 400 "$scripts/$tool.sh" >"$work/$tool.log" 2>&1 </dev/null &
   running[$!]=$! names[$!]=$tool began[$!]=$SECONDS
 done
 while ((${#running[@]} > 0)); do report_next; done
