@@ -40,14 +40,21 @@ import (
 // could cause 100 KB of response.
 const maxRepeats = 100
 
-// configBytes is the approximate response size of one setting.
+// These are the approximate response sizes of one setting's parts.
+const (
+	settingBytes       = 80
+	synonymsBytes      = 80
+	documentationBytes = 140
+)
+
+// configBytes is the approximate response size of one setting, with the parts that the request asks for.
 func configBytes(request *kmsg.DescribeConfigsRequest) int {
-	size := 80
+	size := settingBytes
 	if request.IncludeSynonyms {
-		size += 80
+		size += synonymsBytes
 	}
 	if request.IncludeDocumentation {
-		size += 140
+		size += documentationBytes
 	}
 	return size
 }
@@ -111,7 +118,7 @@ func (h *Handlers) sizeOfConfigs(request *kmsg.DescribeConfigsRequest) int {
 				size += 2 * len(value) // as the value and as a synonym
 			}
 		} else if resource.kind == kmsg.ConfigResourceTypeTopic {
-			keys = 1 // for its error
+			keys = 1 // An unknown topic gets only an error.
 		} else if resource.kind == kmsg.ConfigResourceTypeGroupConfig {
 			keys = len(groupconfig.Keys())
 		} else if resource.kind == kmsg.ConfigResourceTypeBroker {
