@@ -73,7 +73,8 @@ func isLost(err error) bool {
 // at once, provided that Slots.Replace can make a new one.
 func (m *Manager) locate(ctx context.Context, k assignment.Key, at place, location assignment.Location, cause error) error {
 	if topic, is := at.(topicPlace); is {
-		// The old directory of a move goes once the controller has the new one, which may be news here.
+		// A move's old directory is removed once the active controller has recorded the new one. This
+		// broker's catalog may lag, and the check updates it. Its other errors leave the search to decide.
 		if moved, is := errors.AsType[*storage.MovedError](m.checkAssigned(k, at, location)); is {
 			return moved
 		}
