@@ -15,7 +15,7 @@ case ${1:-} in
       echo "kind.sh: this machine has only cgroup v2, so the tests use kind: install Docker or Podman" >&2
       exit 1
     fi
-    command -v kind >/dev/null || (cd / && GOBIN=$tools GOWORK=off go install sigs.k8s.io/kind@v0.30.0)
+    command -v kind >/dev/null || (cd / && GOBIN=$tools GOWORK=off go install sigs.k8s.io/kind@v0.34.0)
     mkdir -p "$(dirname "$kubeconfig")"
     kind create cluster --name "$name" --kubeconfig "$kubeconfig" --wait 3m >&2
     echo "$kubeconfig"
