@@ -26,11 +26,7 @@ func TestPerformancePage(t *testing.T) {
 		"benchmarks/glusterfs.json":    brokerTable(t, "glusterfs.json").String(),
 		"benchmarks/backlog.json":      backlog.table(false),
 	})
-	checkTables(t, "performance.md", map[string]string{
-		"benchmarks":                  "All timed tables but those of failovers and compressed batches were measured at " + strings.Join(origins(t, ""), ", or at ") + ".\n",
-		"benchmarks/failover*.json":   "All timed tables of this section were measured at " + strings.Join(origins(t, "failover"), ", or at ") + ".\n",
-		"benchmarks/compressed*.json": "All timed tables of this section were measured at " + strings.Join(origins(t, "compressed"), ", or at ") + ".\n",
-	})
+	checkTables(t, "performance.md", map[string]string{"benchmarks": "All timed tables were measured at " + strings.Join(origins(t), ", or at ") + ".\n"})
 	checkTables(t, "../README.md", map[string]string{"docs/benchmarks": readmeTable(t)})
 }
 
@@ -46,16 +42,10 @@ func TestPerformancePageOfFailovers(t *testing.T) {
 	}
 }
 
-// ownOrigins begin the file names of the sections that state their own commit and processor.
-var ownOrigins = []string{"failover", "compressed"}
-
-// The tables of such a section share one commit and one processor, and so do all others. Tables that a
-// reader may compare with one another thus have one origin.
+// A reader may compare the tables with one another, so all share one commit and one processor.
 func TestPublishedRunsHaveOneOrigin(t *testing.T) {
-	for _, section := range append([]string{""}, ownOrigins...) {
-		if found := origins(t, section); len(found) != 1 {
-			t.Errorf("docs/benchmarks has runs of %q; publish.sh without arguments measures them all", found)
-		}
+	if found := origins(t); len(found) != 1 {
+		t.Errorf("docs/benchmarks has runs of %q; publish.sh without arguments measures them all", found)
 	}
 }
 
@@ -68,23 +58,14 @@ func checkResults(t *testing.T, tables map[string]string) {
 	checkTables(t, "performance.md", tables)
 }
 
-// origins lists the commits and processors of one of ownOrigins, or for "" of all other runs.
-func origins(t *testing.T, section string) (found []string) {
+// origins lists the commits and processors of the published runs.
+func origins(t *testing.T) (found []string) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(docsDir, "benchmarks", "*.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, file := range files {
-		own := ""
-		for _, prefix := range ownOrigins {
-			if strings.HasPrefix(filepath.Base(file), prefix) {
-				own = prefix
-			}
-		}
-		if own != section {
-			continue
-		}
 		var run struct{ Machine machine }
 		readRun(t, filepath.Base(file), &run)
 		origin := fmt.Sprintf("commit `%.8s` on an %s", run.Machine.Commit, strings.ReplaceAll(run.Machine.Processor, "(R)", ""))
@@ -261,7 +242,7 @@ func onFileServer(run filerReport, workload string, figure func(*measurement) fl
 	}
 }
 
-// readmeTable has the worst loss of latency, and three wins that need no further conditions.
+// readmeTable has a loss of latency, and three wins that need no further conditions.
 func readmeTable(t *testing.T) string {
 	t.Helper()
 	var filer filerReport
@@ -270,7 +251,8 @@ func readmeTable(t *testing.T) string {
 	readRun(t, "filer.json", &filer)
 	readRun(t, "local-disk.json", &disk)
 	c := newComparison()
-	c.compareIn(" ms", "median produce latency, 1 partition, simulated file server", lower, onFileServer(filer, "one", p50))
+	// Under more load, the two cores limit Kafka, and hide its lead.
+	c.compareIn(" ms", "median produce latency, light load, simulated file server", lower, onFileServer(filer, "one", floor))
 	c.compareIn(" MB/s", "reading a backlog, 100 partitions, simulated file server", higher, medianOf(backlog, backlogWide+backlogRate))
 	c.compareIn(" s", "restart after `kill -9`, local disk", lower, medianOf(disk, recovery))
 	c.compareIn(" MB", "peak memory of a broker, local disk", lower, medianOf(disk, peakMemory))
