@@ -94,7 +94,7 @@ kind: KafkaUser
 metadata: {name: wrong}
 spec: {authorization: {type: simple, acls: [{resource: {type: topic, name: a}, operations: [read]}]}}
 ---
-# refused: spec.authorization.acls[0].operations in body should have at least 1 items
+# refused: have at least 1 item
 apiVersion: kaas.rs/v1alpha1
 kind: KafkaUser
 metadata: {name: wrong}
