@@ -31,7 +31,7 @@ measure() {
 for part; do
   case $part in
   backlog) measure bench 3 -backlog ;;
-  compressed) measure bench 1 "-contestants kaas,kafka-cache -works compressed" ;;
+  compressed) measure bench 3 "-contestants kaas,kafka-cache -works compressed" ;;
   failover) measure bench-filer 1 "-contestants kaas -works crash-idle,crash-controller-idle,crash-frozen" ;;
   failover-busy) measure bench-filer 1 "-busy -half-kafka -contestants kaas,kafka-cache -works $events" ;;
   failover-clients)
@@ -43,7 +43,7 @@ for part; do
   glusterfs) measure bench-gluster 3 "-duration 10s -works '$works'" ;;
   glusterfs-tail) measure bench-gluster 3 "-quick=false -filer -contestants $servers -works tail" ;;
   kafka4) measure bench 1 "-contestants kaas,kafka-cache -works protocol" ;;
-  local-disk) measure bench 2 "-works '$works'" ;;
+  local-disk) measure bench 3 "-works '$works'" ;;
   mirror) measure bench 1 -mirror ;;
   old) measure bench-filer 1 "-clients franz-go -contestants kaas,kaas-young,kaas-10x,kafka-cache -works crash,restart" ;;
   overload) measure bench-filer 1 "-clients franz-go -contestants kaas -works flood,flood-java" ;;
@@ -51,7 +51,7 @@ for part; do
   restarts) make bench-cluster BENCH="-works restarts" ;;
   sessions) measure bench 3 "-contestants kaas,kafka-cache -works 'fetch session'" ;;
   site) measure bench-filer 1 "-contestants kaas,kaas-interval,kaas-interval-100,kaas-interval-500 -works site" ;;
-  wide) measure bench 1 "-contestants kaas,kafka-cache -works 'small batches'" ;;
+  wide) measure bench 3 "-contestants kaas,kafka-cache -works 'small batches'" ;;
   share) measure bench 1 -share ;;
   streams) measure bench 3 "-works streams" ;;
   tiering) ROUNDS=1 measure bench 1 -tiering ;;
