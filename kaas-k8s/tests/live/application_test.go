@@ -78,7 +78,7 @@ func (l credentials) options() ([]kgo.Opt, error) {
 	if err != nil {
 		return nil, err
 	}
-	options := []kgo.Opt{kgo.SeedBrokers(strings.Split(string(l["bootstrap.servers"]), ",")...), kgo.DialTLSConfig(encryption)}
+	options := []kgo.Opt{kgo.SeedBrokers(strings.Split(string(l["bootstrap.servers"]), ",")...), kgo.Dialer(dialPodWithTLS(encryption))}
 	password := scram.Auth{User: string(l["username"]), Pass: string(l["password"])}
 	switch string(l["sasl.mechanism"]) {
 	case "SCRAM-SHA-512":

@@ -20,7 +20,7 @@ import (
 // disruption budget allows, and then all at once. The waits depend on the machine, so they are only logged.
 func TestRestartsBehindDNSCache(t *testing.T) {
 	needRig(t, "resolves the names of pods")
-	if os.Getenv("KAAS_LIVE_NODE_SCRIPT") == "" {
+	if !hasDNSCache() {
 		t.Skip("takes minutes and needs the rig's DNS cache: `make nightly JOB=kubernetes-nodes` runs it")
 	}
 	if os.Getenv("KAFKA_HOME") == "" {

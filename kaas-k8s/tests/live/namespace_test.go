@@ -92,7 +92,7 @@ func (n *namespace) apply(manifest string) {
 // install installs or upgrades the release kaas, and waits until its pods are ready.
 func (n *namespace) install(values ...string) {
 	n.t.Helper()
-	if os.Getenv("KAAS_LIVE_NODE_SCRIPT") == "" { // that suite has a DNS cache
+	if !hasDNSCache() {
 		values = append([]string{noSettling}, values...)
 	}
 	if err := n.installFrom(os.Getenv("KAAS_LIVE_CHART"), os.Getenv("KAAS_LIVE_IMAGE"), values...); err != nil {

@@ -31,7 +31,7 @@ func (n *namespace) client(options ...kgo.Opt) *kgo.Client {
 		}
 		options = append(options, login...)
 	}
-	client, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(n.bootstrap())}, options...)...)
+	client, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(n.bootstrap()), kgo.Dialer(dialPod)}, options...)...)
 	if err != nil {
 		n.t.Fatal(err)
 	}
