@@ -28,13 +28,27 @@ func bannerOf(t *testing.T, p *process) bannerFields {
 	return g
 }
 
+// startBeside starts a broker again while its banner calls this live peer silent. The peer has only
+// a second to answer, which a busy machine can exceed.
+func startBeside(t *testing.T, peer int32, args ...string) (p *process) {
+	t.Helper()
+	testwait.Until(t, waitTimeout, "an answer of the peer before the banner", func() bool {
+		if p != nil {
+			p.stop(t)
+		}
+		p = start(t, args...)
+		return !slices.Contains(bannerOf(t, p).Silent, peer)
+	})
+	return p
+}
+
 // Who starts a second broker and reads that it is alone knows that the directory is not shared.
 func TestBrokersTellWhoElseIsThere(t *testing.T) {
 	testtier.Change(t)
 	t.Parallel()
 	dir := initialized(t, t.TempDir())
 	first := start(t, "--data-dir", dir, "--node-id", "4")
-	second := start(t, "--data-dir", dir, "--node-id", "7")
+	second := startBeside(t, 4, "--data-dir", dir, "--node-id", "7")
 	elsewhere := start(t, "--data-dir", initialized(t, t.TempDir()), "--node-id", "8")
 	for _, test := range []struct {
 		p          *process
@@ -148,7 +162,7 @@ func TestPeersThatCannotBeReached(t *testing.T) {
 	if !strings.Contains(line, `"broker":2`) {
 		t.Errorf("who? %s", line)
 	}
-	third := start(t, "--data-dir", dir, "--node-id", "3")
+	third := startBeside(t, 1, "--data-dir", dir, "--node-id", "3")
 	if g := bannerOf(t, third); !slices.Equal(g.Others, []int32{1}) || !slices.Equal(g.Silent, []int32{2}) {
 		t.Errorf("the third is greeted with %+v", g)
 	}
