@@ -218,7 +218,9 @@ func scriptJobs() []job {
 	return append(inParts(6, job{name: "apache", minutes: 16, alone: true, needs: []string{namespaces}, command: apache}),
 		job{name: "kafka-tools", minutes: 10, command: prepare("kafka-jars build") + "make kafka-tools"},
 		job{name: "portable", minutes: 4, command: "make test SUITE=portable"},
-		job{name: "modules", minutes: 20, command: "make --keep-going check-modules cross\nGOWORK=off TIER=quick scripts/each-module.sh libraries test"},
+		job{name: "modules", minutes: 10, command: "make check-modules"},
+		job{name: "cross", minutes: 12, command: "make cross"},
+		job{name: "libraries", minutes: 10, command: "GOWORK=off TIER=quick scripts/each-module.sh libraries test"},
 		job{name: "pins", minutes: 1, command: "make check-pins"},
 		job{
 			name: "release", minutes: 25, tests: `^tools/release:TestReleaseOfACleanClone$`, alone: true, needs: []string{root, kubernetes},
