@@ -247,19 +247,21 @@ func unitJobs() []job {
 	unit := func(name string, minutes int, tests string) job {
 		return job{name: "unit-" + name, minutes: minutes, tests: tests, needs: []string{root}, command: moduleStep("test")}
 	}
-	fuzz := func(name string, minutes int, folders string) job {
+	fuzz := func(name string, minutes int, folders string, inputs int) job {
 		return job{
 			name: "fuzz-" + name, minutes: minutes, tests: folders + `.*:Fuzz`, setting: "fuzzing",
-			command: `FUZZTIME=100000x PACKAGES='{packages}' scripts/module.sh fuzz`,
+			command: fmt.Sprintf(`FUZZTIME=%dx PACKAGES='{packages}' scripts/module.sh fuzz`, inputs),
 		}
 	}
 	return []job{
 		unit("engine", 15, `^kaas-storage/internal/enginetest:`),
 		unit("schedules", 15, `^kaas-storage/internal/interleaving`),
 		unit("others", 12, `^kaas-`),
-		fuzz("storage", 12, `^kaas-storage`),
-		fuzz("broker", 12, `^kaas-(broker|k8s|controller)`),
-		fuzz("others", 12, `^kaas-`),
+		// Each of these inputs opens a log, so the slowest target tries only about a hundred a second.
+		fuzz("engine", 10, `^kaas-storage/internal/enginetest`, 30_000),
+		fuzz("storage", 6, `^kaas-storage`, 100_000),
+		fuzz("broker", 12, `^kaas-(broker|k8s|controller)`, 100_000),
+		fuzz("others", 12, `^kaas-`, 100_000),
 	}
 }
 
@@ -287,6 +289,7 @@ func raceJobs() []job {
 		unit("storage", 20, `^kaas-storage`),
 		unit("broker", 18, `^kaas-broker(/internal/integration)?:`),
 		unit("cli", 18, `^kaas-broker/(internal/cli|command)`),
+		unit("broker-others", 15, `^kaas-broker`),
 		unit("others", 15, `^kaas-`),
 		cluster("groups", 18, clusterGroups),
 		cluster("tools", 12, clusterTools),
