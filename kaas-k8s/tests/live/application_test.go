@@ -78,7 +78,8 @@ func (l credentials) options() ([]kgo.Opt, error) {
 	if err != nil {
 		return nil, err
 	}
-	options := []kgo.Opt{kgo.SeedBrokers(strings.Split(string(l["bootstrap.servers"]), ",")...), kgo.Dialer(dialPodWithTLS(encryption))}
+	dialer := &tls.Dialer{NetDialer: tcpDialer, Config: encryption}
+	options := []kgo.Opt{kgo.SeedBrokers(strings.Split(string(l["bootstrap.servers"]), ",")...), retryMissingNames(dialer.DialContext)}
 	password := scram.Auth{User: string(l["username"]), Pass: string(l["password"])}
 	switch string(l["sasl.mechanism"]) {
 	case "SCRAM-SHA-512":

@@ -2,43 +2,32 @@ package live
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"net"
 	"os"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-const dialTimeout = 10 * time.Second // as franz-go's own dialer has
+// tcpDialer has the timeout of franz-go's own dialer.
+var tcpDialer = &net.Dialer{Timeout: 10 * time.Second}
 
 // hasDNSCache reports whether this is the suite whose brokers wait for DNS, as the chart's do.
 func hasDNSCache() bool { return os.Getenv("KAAS_LIVE_NODE_SCRIPT") != "" }
 
-// dialPod makes up for noSettling. Without its wait, a new pod can coordinate a group before a busy
-// kubelet has published its address, and franz-go does not retry a name that does not exist.
-func dialPod(ctx context.Context, network, address string) (net.Conn, error) {
-	conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, network, address)
-	if lookup, ok := errors.AsType[*net.DNSError](err); ok && lookup.IsNotFound && !hasDNSCache() {
-		return nil, &net.OpError{Op: "dial", Net: network, Err: &net.DNSError{Err: lookup.Err, Name: lookup.Name, IsTemporary: true}}
+// retryMissingNames makes up for noSettling. Without the brokers' wait, a new pod can coordinate a
+// group before DNS has its name. franz-go retries that only if the error is marked as temporary.
+func retryMissingNames(dial func(context.Context, string, string) (net.Conn, error)) kgo.Opt {
+	if hasDNSCache() {
+		return kgo.Dialer(dial)
 	}
-	return conn, err
-}
-
-// dialPodWithTLS is dialPod for a TLS listener.
-func dialPodWithTLS(config *tls.Config) func(context.Context, string, string) (net.Conn, error) {
-	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
-		defer cancel()
-		conn, err := dialPod(ctx, network, address)
-		if err != nil {
-			return nil, err
+	return kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		if lookup, ok := errors.AsType[*net.DNSError](err); ok && lookup.IsNotFound {
+			temporary := &net.DNSError{Err: lookup.Err, Name: lookup.Name, IsTemporary: true}
+			return nil, &net.OpError{Op: "dial", Net: network, Err: temporary}
 		}
-		named := config.Clone()
-		named.ServerName, _, _ = net.SplitHostPort(address) // dialPod has accepted it
-		encrypted := tls.Client(conn, named)
-		if err := encrypted.HandshakeContext(ctx); err != nil {
-			return nil, errors.Join(err, conn.Close())
-		}
-		return encrypted, nil
-	}
+		return conn, err
+	})
 }

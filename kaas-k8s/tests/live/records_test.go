@@ -31,7 +31,8 @@ func (n *namespace) client(options ...kgo.Opt) *kgo.Client {
 		}
 		options = append(options, login...)
 	}
-	client, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(n.bootstrap()), kgo.Dialer(dialPod)}, options...)...)
+	defaults := []kgo.Opt{kgo.SeedBrokers(n.bootstrap()), retryMissingNames(tcpDialer.DialContext)}
+	client, err := kgo.NewClient(append(defaults, options...)...)
 	if err != nil {
 		n.t.Fatal(err)
 	}
