@@ -257,7 +257,7 @@ func unitJobs() []job {
 		unit("engine", 15, `^kaas-storage/internal/enginetest:`),
 		unit("schedules", 15, `^kaas-storage/internal/interleaving`),
 		unit("others", 12, `^kaas-`),
-		// Each of these inputs opens a log, so the slowest target tries only about a hundred a second.
+		// FuzzAppendMirrored tries only about a hundred inputs a second.
 		fuzz("engine", 10, `^kaas-storage/internal/enginetest`, 30_000),
 		fuzz("storage", 6, `^kaas-storage`, 100_000),
 		fuzz("broker", 12, `^kaas-(broker|k8s|controller)`, 100_000),
