@@ -100,7 +100,9 @@ func (w *writer) take(ctx context.Context, path string, config storage.Config) (
 // lead writes a range of segments in one leader epoch. Their records' times roll them.
 func (l *logWriter) lead(ctx context.Context, from, to int) error {
 	config := storage.DefaultConfig()
-	config.SegmentAge, config.IndexInterval, config.VerifyTransactions = time.Millisecond, indexInterval, false
+	// A transaction marker rolls a segment by the clock, so the age must exceed any delay of this writer.
+	config.SegmentAge = l.spacing() / 2
+	config.IndexInterval, config.VerifyTransactions = indexInterval, false
 	p, err := l.take(ctx, l.path, config)
 	if err != nil {
 		return err
@@ -123,11 +125,14 @@ func (l *logWriter) lead(ctx context.Context, from, to int) error {
 	return p.Handover(ctx)
 }
 
+// spacing is the time between the records of two consecutive segments.
+func (l *logWriter) spacing() time.Duration { return year / time.Duration(l.segments) }
+
 // batches returns the content of a segment. The producers write to the last one, so that they have
 // not expired.
 func (l *logWriter) batches(segment int) (all []batch.Batch, err error) {
 	later := l.segments - 1 - segment
-	timestamp := time.Now().Add(-year / time.Duration(l.segments) * time.Duration(later)).UnixMilli()
+	timestamp := time.Now().Add(-l.spacing() * time.Duration(later)).UnixMilli()
 	add := func(b batch.Batch, failure error) { all, err = append(all, b), errors.Join(err, failure) }
 	record := func() *batch.Builder {
 		builder := batch.NewBuilder()
