@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/health"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/closefirst"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/limits"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/loglevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/traffic"
@@ -71,6 +72,7 @@ type Broker struct {
 	authentication *access.Authentication
 	throttle       *throttle.Throttle
 	memory         *memory
+	cpu            evidence.CPUShortage
 	limits         *usage.Limits // nil without Options.TopicLimit
 	audit          *audit.Log
 

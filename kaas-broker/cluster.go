@@ -28,7 +28,7 @@ func (b *Broker) openCluster(ctx context.Context) (err error) {
 			MissingData: b.options.MissingData, SourceDialer: b.sourceDialer(), RemoteOwner: b.remote.owner, Now: b.options.now,
 			TopicLimit: b.options.TopicLimit, TopicPrefixes: b.options.TopicPrefixes, Limits: b.limits, Journals: b.stores.Journals(b.engine),
 		},
-		Load:     b.traffic.Load.Latest,
+		Load: b.traffic.Load.Latest, CPU: &b.cpu,
 		Follower: b.follower, Advertised: b.advertised, Listen: b.options.Listen, Dial: b.options.Dial, Fenced: b.fenced,
 		StatusRoutes: b.statusRoutes(), Unstored: reportUnstored(b.observed.Problems), CheckPlatform: b.options.CheckPlatform,
 		Outside: b.outside, Appender: &b.appender, Changes: &b.changes, SuccessorPending: b.options.SuccessorPending,

@@ -3,6 +3,7 @@ package broker
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/limits"
@@ -50,6 +51,7 @@ func (b *Broker) openServer(context.Context) (err error) {
 		return err
 	}
 	b.memory.Track(limits.Connections, b.server.ConnectionBytes)
+	b.cpu.Track(func() time.Time { return b.server.Usage().ShortOfCPU })
 	b.settings.Follow(b.applySettings)
 	b.limitConnections()
 	return b.server.Listen()

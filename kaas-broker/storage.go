@@ -25,6 +25,7 @@ func (b *Broker) openStorage(ctx context.Context) (err error) {
 	}
 	o := b.options.stores()
 	o.Reclaimer, o.Deployment = &b.admission, b.options.Deployment
+	o.CPU = &b.cpu
 	if b.stores, err = stores.Open(ctx, o); err != nil {
 		return err
 	}

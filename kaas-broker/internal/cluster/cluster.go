@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peercall"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/wakeup"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/control"
@@ -52,6 +53,8 @@ type Options struct {
 	CheckPlatform func(context.Context) error
 	// SuccessorPending is broker.Options.SuccessorPending. May be nil.
 	SuccessorPending func(ctx context.Context, apart time.Duration) bool
+	// CPU may be nil.
+	CPU *evidence.CPUShortage
 	// Load returns the latest measurement of this broker's load, or nil.
 	Load func() *active.Load
 	// StatusRoutes give other brokers this one's problems, settings and part of the status page.

@@ -75,7 +75,7 @@ func (m *Member) enter(ctx context.Context) error {
 	m.tasks.start("assignment", m.placement.Run)
 	m.tasks.start("links", infallible(m.peers.links.Run))
 	m.tasks.start("failures", infallible(func(ctx context.Context) { m.failures.watch(ctx, m.placement) }))
-	m.tasks.start("pauses", infallible(m.pauses.WatchTimer))
+	m.tasks.start("pauses", infallible(func(ctx context.Context) { m.pauses.Watch(ctx, m.options.CPU) }))
 	m.tasks.start("controller hints", infallible(m.hint.follow))
 	m.tasks.start("stalls", infallible(m.outages.watch))
 	m.tasks.start("reach", infallible(m.watchReach))

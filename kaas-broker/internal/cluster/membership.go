@@ -48,7 +48,7 @@ type membership struct {
 	handover   *handover
 	tasks      *taskGroup
 
-	pauses    evidence.Meter            // of this process
+	pauses    evidence.Pauses           // of this process
 	joined    atomic.Bool               // an assignment has named this process
 	warmStart atomic.Bool               // a serving broker has answered while this one was settling
 	lastRead  atomic.Pointer[time.Time] // when the last successful readMetadata began

@@ -68,7 +68,7 @@ func (m *membership) BrokenLinks() (nodes []int32) {
 		return nil
 	}
 	for _, link := range m.peers.links.Losses() {
-		if link.Acute() && link.Lost > 2*m.pauses.Read().Lost {
+		if link.Acute() && link.Lost > 2*m.pauses.All.Read().Lost {
 			nodes = append(nodes, link.Node)
 		}
 	}
@@ -78,7 +78,7 @@ func (m *membership) BrokenLinks() (nodes []int32) {
 // DropsOut implements State. Only the controller can tell whether the links fail at this end.
 func (m *membership) DropsOut() bool {
 	self, _ := m.Assignment().Broker(m.options.Config.BrokerID)
-	return m.pauses.Read().Acute() || self.Standby == assignment.Unreachable && len(m.BrokenLinks()) > 1
+	return m.pauses.Freezes.Read().Acute() || self.Standby == assignment.Unreachable && len(m.BrokenLinks()) > 1
 }
 
 // Neighbors takes pingTimeout at most.

@@ -28,10 +28,10 @@ func (r *reporter) report() active.Report {
 	stopping := r.draining.Load()
 	fit, leaving := fitness.Judge(states), stopping || m.hint.inUse()
 	losses := &active.Evidence{
-		Paused: m.pauses.Read().Lost, Links: map[int32]time.Duration{}, MountLost: fit.Fault != nil && !leaving,
+		Paused: m.pauses.Freezes.Read().Lost, Links: map[int32]time.Duration{}, MountLost: fit.Fault != nil && !leaving,
 		DirectoryUnreadable: leaving && !stopping,
 		Observed:            min(o.Stores.Volumes.Observed(), time.Since(m.started)),
-		Recent:              map[string][]time.Duration{"": evidence.Recent(0, &m.pauses)},
+		Recent:              map[string][]time.Duration{"": evidence.Recent(0, &m.pauses.All)},
 	}
 	for _, v := range states {
 		losses.Recent[v.Name] = v.Recent

@@ -4,13 +4,11 @@ package evidence
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/active"
-	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 const (
@@ -116,13 +114,4 @@ func Recent(steady time.Duration, meters ...*Meter) []time.Duration {
 // seconds are one before they move anything: Lost has only the shorter, and probes miss its start.
 func (r Reading) Acute() bool {
 	return (r.Lost >= Tolerated || r.Second >= Tolerated/3) && time.Since(r.Last) < active.EvidenceWindow/6
-}
-
-// WatchTimer records the pauses of this process, until ctx ends.
-func (m *Meter) WatchTimer(ctx context.Context) {
-	for due := time.Now().Add(Late); retry.Sleep(ctx, Late) == nil; due = time.Now().Add(Late) {
-		if time.Since(due) >= Late {
-			m.Add(due)
-		}
-	}
 }

@@ -38,7 +38,7 @@ type History struct {
 	deadAt        time.Time // when that had last gone on for deadAfter
 	deadBy        error
 
-	// These leave out the wait behind the broker's own transfers, and decide whether it is a suspect.
+	// These leave out the wait behind the broker's own load, and decide whether it is a suspect.
 	// Other suspects are compared with the whole wait, which a saturated server causes them too.
 	netWrites samples
 	netWaits  evidence.Meter
@@ -70,7 +70,7 @@ type Check struct {
 	// without one, and Sync is the mean time of the partitions' syncs since the last sample.
 	Sampled       bool
 	Latency, Sync time.Duration
-	// Queued is the part of a sampled Latency that the broker's own transfers have caused.
+	// Queued is the part of a sampled Latency that the broker's own transfers or its shortage of CPU explain.
 	Queued time.Duration
 }
 
@@ -109,7 +109,7 @@ func (h *History) Checked(c Check) {
 }
 
 // Waited says for how long the call under way has waited, and 0 when it has returned. The
-// broker's own transfers explain a wait of up to queued.
+// broker's own load explains a wait of up to queued.
 func (h *History) Waited(d, queued time.Duration) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

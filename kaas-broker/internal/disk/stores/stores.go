@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/formats"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/dirlock"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/journals"
@@ -31,6 +32,7 @@ type Options struct {
 	OpenVolume   func(config.Volume) (vfs.FS, error)
 	WrapFS       func(vfs.FS) vfs.FS
 	Reclaimer    vfs.Reclaimer
+	CPU          *evidence.CPUShortage
 	Logger       zerolog.Logger
 	// MayCreateCluster is documented in broker.Options.
 	MayCreateCluster func(context.Context) error
@@ -117,7 +119,7 @@ func (s *Stores) open(ctx context.Context) error {
 	}
 	pool := volumes.Options{
 		Members: c.AllVolumes(), Default: s.Data, Volume: options, Cluster: s.Cluster, Logger: o.Logger, Open: s.fileSystems.openVolume,
-		AdmitNew: s.admitNewVolume,
+		AdmitNew: s.admitNewVolume, CPU: o.CPU,
 	}
 	s.Slots = &Slots{Volume: s.Data, cluster: s.Cluster, rebuild: o.Rebuild}
 	var nested bool

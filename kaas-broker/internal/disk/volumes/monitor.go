@@ -72,6 +72,7 @@ func (m *monitor) run(ctx context.Context) {
 			c := m.check(ctx, reopen, write)
 			if c.Sampled = sample; sample {
 				c.Sync, c.Queued = m.meanSync(), m.queuedPart(ctx, c.Latency)
+				c.Queued = max(c.Queued, min(c.Latency, m.pool.options.CPU.Explains()))
 			}
 			m.history.Checked(c)
 			m.logDead()
@@ -127,7 +128,7 @@ func (m *monitor) call(ctx context.Context, measured bool, do func() error) erro
 	defer m.history.Waited(0, 0)
 	return vfs.BoundedCall{Slots: m.calls, OverdueAfter: evidence.Late, Overdue: func() (time.Duration, error) {
 		if waited += evidence.Late; measured {
-			m.history.Waited(waited, queued)
+			m.history.Waited(waited, max(queued, m.pool.options.CPU.Explains()))
 		}
 		if m.role == fitness.Other && waited >= hangTimeout {
 			m.replace(nil, errHangs)

@@ -6,6 +6,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/fitness"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -13,7 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Options are what a pool opens volumes with. The last five are optional.
+// Options are what a pool opens volumes with. The last six are optional.
 type Options struct {
 	// Members are the volumes as they are configured, the default one first.
 	Members []config.Volume
@@ -34,6 +35,7 @@ type Options struct {
 	ClusterPath   string
 	// ProbeFile names the file that the monitors write. Without it, volumes are only opened.
 	ProbeFile string
+	CPU       *evidence.CPUShortage
 	Logger    zerolog.Logger
 }
 

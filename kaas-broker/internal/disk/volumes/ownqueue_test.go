@@ -86,3 +86,27 @@ func TestOwnTransfersMakeNoSuspect(t *testing.T) {
 		})
 	}
 }
+
+func TestShortageOfCPUMakesNoSuspect(t *testing.T) {
+	for latency, suspect := range map[time.Duration]bool{400 * time.Millisecond: false, 2 * time.Second: true} {
+		synctest.Test(t, func(t *testing.T) {
+			m := newMachine()
+			m.cpu.Track(time.Now)
+			mount := &queuedMount{}
+			m.probeFile, m.data = ".probe", faultfs.NewFault(struct{ vfs.FS }{vfs.NewMem(0)}, mount.hook)
+			p, _ := m.start(t, true)
+			time.Sleep(time.Minute)
+			mount.mu.Lock()
+			mount.latency = latency
+			mount.mu.Unlock()
+			time.Sleep(2 * time.Minute)
+			v := p.States()[0]
+			if (v.Probe.Lost >= evidence.Tolerated) != suspect {
+				t.Errorf("with a latency of %v, it reports %+v", latency, v)
+			}
+			if v.Recent[0] < evidence.Tolerated {
+				t.Errorf("other brokers are compared with a loss of only %v", v.Recent)
+			}
+		})
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
@@ -19,6 +20,7 @@ import (
 
 // machine is what a broker runs on: file systems at paths, which come and go.
 type machine struct {
+	cpu       evidence.CPUShortage
 	cluster   vfs.FS
 	data      vfs.FS
 	probeFile string
@@ -92,7 +94,7 @@ func (m *machine) start(t *testing.T, controller bool) (p *volumes.Pool, stop fu
 	}
 	p = volumes.New(volumes.Options{
 		Members: []config.Volume{{Name: "default"}, {Name: "a", Path: "/a"}, {Name: "b", Path: "/b"}},
-		Default: data, Open: m.open, Volume: o, Cluster: cluster, Logger: zerolog.New(m), ProbeFile: m.probeFile,
+		Default: data, Open: m.open, Volume: o, Cluster: cluster, Logger: zerolog.New(m), ProbeFile: m.probeFile, CPU: &m.cpu,
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
