@@ -61,7 +61,7 @@ var consumers = [consumerCount]struct {
 	Members:       {"members", 1.0 / 32, statePart},
 	Coordinator:   {"coordinator", 1.0 / 32, statePart},
 	Users:         {"users", 1.0 / 32, 1.0 / 10},
-	TopicSettings: {"topic settings", 1.0 / 64, 1.0 / 8},
+	TopicSettings: {"topic settings", 1.0 / 64, 1.0 / 10},
 }
 
 // Consumers lists all of them.
