@@ -87,25 +87,42 @@ func TestOwnTransfersMakeNoSuspect(t *testing.T) {
 	}
 }
 
+func (q *queuedMount) delayFor(latency, length time.Duration) {
+	q.mu.Lock()
+	q.latency = latency
+	q.mu.Unlock()
+	time.Sleep(length)
+}
+
 func TestShortageOfCPUMakesNoSuspect(t *testing.T) {
-	for latency, suspect := range map[time.Duration]bool{400 * time.Millisecond: false, 2 * time.Second: true} {
+	const short, long = 400 * time.Millisecond, 2 * time.Second
+	// Steady delays raise the median write time. Occasional ones count as waits instead.
+	for name, c := range map[string]struct {
+		usual, worst time.Duration
+		suspect      bool
+	}{
+		"steady and short":     {short, short, false},
+		"steady and long":      {long, long, true},
+		"occasional and short": {0, short, false},
+		"occasional and long":  {0, long, true},
+	} {
 		synctest.Test(t, func(t *testing.T) {
-			m := newMachine()
+			m, mount := newMachine(), &queuedMount{}
 			m.cpu.Track(time.Now)
-			mount := &queuedMount{}
-			m.probeFile, m.data = ".probe", faultfs.NewFault(struct{ vfs.FS }{vfs.NewMem(0)}, mount.hook)
+			m.probeFile = ".probe"
+			m.data = faultfs.NewFault(struct{ vfs.FS }{vfs.NewMem(0)}, mount.hook)
 			p, _ := m.start(t, true)
 			time.Sleep(time.Minute)
-			mount.mu.Lock()
-			mount.latency = latency
-			mount.mu.Unlock()
-			time.Sleep(2 * time.Minute)
-			v := p.States()[0]
-			if (v.Probe.Lost >= evidence.Tolerated) != suspect {
-				t.Errorf("with a latency of %v, it reports %+v", latency, v)
+			for range 20 {
+				mount.delayFor(c.worst, 3*time.Second)
+				mount.delayFor(c.usual, 8*time.Second)
 			}
-			if v.Recent[0] < evidence.Tolerated {
-				t.Errorf("other brokers are compared with a loss of only %v", v.Recent)
+			v := p.States()[0]
+			if (v.Probe.Lost >= evidence.Tolerated) != c.suspect {
+				t.Errorf("%s: it reports %+v", name, v)
+			}
+			if v.Recent[len(v.Recent)-1] < evidence.Tolerated {
+				t.Errorf("%s: other brokers are compared with a loss of only %v", name, v.Recent)
 			}
 		})
 	}
