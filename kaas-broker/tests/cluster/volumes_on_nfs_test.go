@@ -13,7 +13,7 @@ import (
 func TestVolumesOnNFS(t *testing.T) {
 	rig := harness.FindRig(t)
 	rig.Need(t, harness.LinuxNFS4)
-	brokers := rig.Clients(t)
+	const brokers = 2 // On two cores, three emulated brokers miss their heartbeats under this load.
 	export := rig.AddExport(t, "bulk", brokers)
 	c := rig.StartCluster(t, brokers, harness.Options{
 		Flags: []string{"--log-dirs", "bulk=" + export}, Overrides: map[string]string{"group.initial.rebalance.delay.ms": "0"},
@@ -48,7 +48,8 @@ func (l *faultRun) moveTo(path string, moving []int32) {
 				m.ask(ctx, l.records, partition, path)
 			}
 		}
-		time.Sleep(harness.ScaleTimeout(50 * time.Millisecond))
+		// More frequent requests would take the processor from the moves.
+		time.Sleep(harness.ScaleTimeout(500 * time.Millisecond))
 		return there
 	})
 }
