@@ -1,6 +1,12 @@
 {{- $backup := include "kaas.backup" . | fromYaml -}}
 {{- with $backup.restoreTopics }}
-{{- $args := concat (list "topics" "restore" "--backup=latest" "--host" $backup.host) (include "kaas.backupClient" $ | fromYaml).flags }}
+{{- $args := list "topics" "restore" }}
+{{- /* kaas refuses two different values of these flags, so the user's replace the defaults. Topics follow a --. */}}
+{{- $given := toStrings . | join " " | printf " %s" | splitList " -- " | first }}
+{{- range $flag, $default := dict "--backup" "latest" "--host" $backup.host }}
+{{- if not (regexMatch (printf " %s[ =]" $flag) $given) }}{{ $args = append $args (printf "%s=%s" $flag $default) }}{{ end }}
+{{- end }}
+{{- $args = concat $args (include "kaas.backupClient" $ | fromYaml).flags }}
 {{- /* As a hook, the Job is no part of the release: an install or upgrade with this value restores nothing. */}}
 {{- $job := dict "name" "restore-topics" "annotations" (dict "helm.sh/hook" "test") }}
 {{- /* Without a schedule, the release has no account for backups. */}}
