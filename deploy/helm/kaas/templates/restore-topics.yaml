@@ -1,10 +1,12 @@
 {{- $backup := include "kaas.backup" . | fromYaml -}}
 {{- with $backup.restoreTopics }}
 {{- $args := list "topics" "restore" }}
-{{- /* kaas refuses two different values of these flags, so the user's replace the defaults. Topics follow a --. */}}
-{{- $given := toStrings . | join " " | printf " %s" | splitList " -- " | first }}
+{{- $given := printf " %s" (toStrings . | join " ") }}
+{{- /* What follows a lone -- is a topic, even if it looks like a flag. */}}
+{{- $givenFlags := splitList " -- " $given | first }}
+{{- /* kaas refuses two different values of a flag, so a default is added only if the user gives none. */}}
 {{- range $flag, $default := dict "--backup" "latest" "--host" $backup.host }}
-{{- if not (regexMatch (printf " %s[ =]" $flag) $given) }}{{ $args = append $args (printf "%s=%s" $flag $default) }}{{ end }}
+{{- if not (regexMatch (printf " %s[ =]" $flag) $givenFlags) }}{{ $args = append $args (printf "%s=%s" $flag $default) }}{{ end }}
 {{- end }}
 {{- $args = concat $args (include "kaas.backupClient" $ | fromYaml).flags }}
 {{- /* As a hook, the Job is no part of the release: an install or upgrade with this value restores nothing. */}}
