@@ -33,14 +33,15 @@ func TestTopicReturnsFromABackup(t *testing.T) {
 	n.write("orders", "after the backup")
 	n.kubectl("exec", "kaas-0", "--", "/kaas", "topics", "delete", "orders")
 	n.kubectl("wait", "--for=delete", "kafkatopic/orders", "--timeout", waitTimeout.String())
-	history := func() string {
-		text, err := n.run("", "helm", "history", "kaas", "--namespace", n.name)
+	release := func() string {
+		history, err := n.run("", "helm", "history", "kaas", "--namespace", n.name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return text
+		const process = "{.metadata.uid}, restarted {.status.containerStatuses[0].restartCount} times\n"
+		return history + n.get("pod/kaas-0", process) + n.get("pod/kaas-1", process)
 	}
-	before, stop := history(), n.keepWriting("visits")
+	before, stop := release(), n.keepWriting("visits")
 
 	page.restoreTopics("latest")
 
@@ -52,7 +53,7 @@ func TestTopicReturnsFromABackup(t *testing.T) {
 	}
 	n.write("orders", "c")
 	n.expect("orders", "a", "b", "c")
-	if after := history(); after != before {
+	if after := release(); after != before {
 		t.Errorf("the release has changed from\n%s\nto\n%s", before, after)
 	}
 }
@@ -67,10 +68,11 @@ func (p *resticPage) restoreTopics(backup string) {
 	p.followThrough("kubectl delete")
 }
 
-// keepWriting fails the test at the first error, because its producer does not retry. stop returns the
-// acknowledged values.
+// keepWriting fails the test at the first error, and stop returns the acknowledged values. The producer
+// retries, because a busy machine can time out a connection or move a leader at any time. In virtual
+// time, TestRestoreDoesNotInterruptAnotherTopic shows that a restore causes no retry.
 func (n *namespace) keepWriting(topic string) (stop func() []string) {
-	client := n.client(kgo.DefaultProduceTopic(topic), kgo.RecordRetries(0))
+	client := n.client(kgo.DefaultProduceTopic(topic), kgo.RecordDeliveryTimeout(waitTimeout))
 	ctx, cancel := context.WithCancel(context.Background())
 	var values []string
 	ended := make(chan struct{})
