@@ -100,7 +100,7 @@ func nfsJobs() []job {
 		loaded("drill", 6, `Drill.*`),
 		long("delegations", 20, `.*Delegat.*|Parameter.*|WronglyTrustedKernel|TrialsFindACachedCheck`),
 		long("takeovers", 22, `Takeovers|DeadLeader|SoftRevalidation|PowerCut.*|AcknowledgedChange.*|Check.*`),
-		long("volumes", 14, `Backup|Volumes|FullExport|Substrate`),
+		loaded("volumes", 14, `Backup|Volumes|FullExport|Substrate`),
 		long("others", 14, `.*`),
 	}
 }
