@@ -30,7 +30,7 @@ const (
 	besideInterval = 100 * time.Millisecond
 	// besideTimeout is how long one record of the normal producer may take: the machine is small
 	// and the attack takes its share.
-	besideTimeout = 8 * time.Second
+	besideTimeout = slowdown * 8 * time.Second
 )
 
 // runBeside starts the normal clients. When the test ends every record must have arrived, once and

@@ -7,3 +7,6 @@ const raced = true
 
 // cutStep is the distance of truncations: the detector looks for races, which need few of them.
 const cutStep = 3
+
+// slowdown is about how much longer a broker with the race detector takes for a flood of requests.
+const slowdown = 3

@@ -3,6 +3,7 @@
 package hostile
 
 const (
-	raced   = false
-	cutStep = 1
+	raced    = false
+	cutStep  = 1
+	slowdown = 1
 )
