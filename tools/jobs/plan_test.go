@@ -53,7 +53,7 @@ func runs(t task, candidate test) bool {
 func TestANewTestRunsInExactlyOneJob(t *testing.T) {
 	want := map[test]string{
 		{dir: "kaas-new", name: "TestNew"}:                                    "unit-others",
-		{dir: "kaas-broker/internal/new", name: "FuzzNew"}:                    "unit-others",
+		{dir: "kaas-broker/internal/new", name: "FuzzNew"}:                    "unit-broker",
 		{dir: "kaas-broker/tests/new", name: "TestNew"}:                       "broker-others",
 		{dir: "kaas-broker/tests/new", name: "TestNewMistakesAreFound"}:       "mistakes-others",
 		{dir: "kaas-broker/tests/simulation", name: "TestNewBugIsFound"}:      "mistakes-cluster",

@@ -197,13 +197,13 @@ func kubernetesJobs() []job {
 		return script(name, minutes, `^kaas-k8s/tests/live:`+tests, kafka, mode+` -test.run '{run}'`)
 	}
 	return []job{
-		live("nodes", 18, `Test(.*BehindDNSCache|NodeFailures)$`, "4.3.1", "nodes"),
+		live("nodes", 22, `Test(.*BehindDNSCache|NodeFailures)$`, "4.3.1", "nodes"),
 		live("upgrade", 12, `Test(UpgradeAndRollback|UpgradeWith.*|TeamsInRollbackAndOutage)$`, "", "upgrade"),
 		live("ipv6", 4, `TestIPv6Only$`, "", "ipv6"),
-		live("addons", 12, `Test(CertManager|Dashboard|Egress|Examples|Flux|Gateway|NetworkPolicies|Prometheus|Routes)`, "3.7.2", "live"),
+		live("addons", 22, `Test(CertManager|Dashboard|Egress|Examples|Flux|Gateway|NetworkPolicies|Prometheus|Routes)`, "3.7.2", "live"),
 		live("data", 15, `Test.*(Backup|Restore|Delet|CRD|Drill|Canary|Volumes|FSGroup|Production|ControlPlane|Mirror)`, "3.7.2", "live"),
 		live("rollouts", 12, `Test.*([Ss]cal|Upgrade|Rollout|Mistake|Breakages|DayTwo|Settle|Spread)`, "3.7.2", "live"),
-		live("others", 14, ``, "3.7.2", "live"),
+		live("others", 22, ``, "3.7.2", "live"),
 		script("newest", 15, "", "3.7.2", "newest"),
 		{name: "chart", minutes: 8, tests: `^kaas-k8s/tests/(chart|schema):`, command: "scripts/test-kubernetes.sh manifests"},
 		{name: "controllers", minutes: 3, tests: `^kaas-k8s/tests/`, command: goTest("")},
@@ -256,7 +256,8 @@ func unitJobs() []job {
 	return []job{
 		unit("engine", 15, `^kaas-storage/internal/enginetest:`),
 		unit("schedules", 15, `^kaas-storage/internal/interleaving`),
-		unit("others", 12, `^kaas-`),
+		unit("broker", 18, `^kaas-broker`),
+		unit("others", 10, `^kaas-`),
 		// FuzzAppendMirrored tries only about a hundred inputs a second.
 		fuzz("engine", 10, `^kaas-storage/internal/enginetest`, 30_000),
 		fuzz("storage", 6, `^kaas-storage`, 100_000),
