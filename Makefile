@@ -60,7 +60,7 @@ CLIENTS ?=
 # Which tests the apache suite runs: classes, methods, sample or failed; all unless set.
 TESTS ?=
 # How many of them run at a time. They mostly wait, so there are more than cores.
-WORKERS ?= $(if $(value TESTS),4,10)
+WORKERS ?= $(if $(value TESTS),4,6)
 # Which of Apache's shell tools `make kafka-tools` runs, for example TOOL=kafka-topics; all unless set.
 TOOL ?=
 # HOST:PORT of an existing cluster for those tools, and a file with its client properties for TLS and SASL.
