@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -19,10 +20,11 @@ import (
 // exportedFile is also applied to a Kubernetes API server, by kaas-k8s/tests/schema.
 const exportedFile = "testdata/export.yaml"
 
-func startWithAuthorizer(t *testing.T) (*brokertest.Broker, *clitest.Shell) {
+func startWithAuthorizer(t *testing.T, options ...brokertest.Option) (*brokertest.Broker, *clitest.Shell) {
 	t.Helper()
-	broker := brokertest.Start(t, brokertest.Config("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+	options = append(options, brokertest.Config("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
 		brokertest.Config("super.users", "User:ANONYMOUS"))
+	broker := brokertest.Start(t, options...)
 	return broker, clitest.NewShell(t, broker.Addr())
 }
 
@@ -283,7 +285,9 @@ func requestsOf(t *testing.T, broker *brokertest.Broker, sh *clitest.Shell, line
 	})
 	defer interception.Stop()
 	if r := sh.Run(line + " --timeout 10m"); r.Code != code {
-		t.Fatalf("kaas %s exits with %d: %.2000s%.2000s", line, r.Code, r.Stdout, r.Stderr)
+		// The result has thousands of rows, which would hide the errors.
+		errorRows := regexp.MustCompile(`(?m)^  error .*$`).FindAllString(r.Stdout, -1)
+		t.Fatalf("kaas %s exits with %d and %d errors: %.2000s\n%.2000s", line, r.Code, len(errorRows), strings.Join(errorRows, "\n"), r.Stderr)
 	}
 	mutex.Lock()
 	defer mutex.Unlock()
@@ -294,7 +298,8 @@ func requestsOf(t *testing.T, broker *brokertest.Broker, sh *clitest.Shell, line
 func TestExportTakesAFixedNumberOfRequests(t *testing.T) {
 	want := map[string]int{"DescribeConfigs": 3, "DescribeACLs": 1, "DescribeClientQuotas": 1, "DescribeUserSCRAMCredentials": 1, "ListConfigResources": 1}
 	for _, size := range []struct{ topics, acls, applyRequests int }{{1, 10, 9}, {5000, 10_000, 16}} {
-		broker, sh := startWithAuthorizer(t)
+		// 5,000 partitions would fill the default volume.
+		broker, sh := startWithAuthorizer(t, brokertest.Memory(512<<20))
 		sh.Stdin = manyObjects(size.topics, size.acls)
 		applied, total := requestsOf(t, broker, sh, "apply -f -", 0), 0
 		for _, count := range applied {
