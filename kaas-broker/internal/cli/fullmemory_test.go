@@ -41,3 +41,13 @@ func TestFullMemoryRefusesRecordsAndDropsNone(t *testing.T) {
 	sh.Expect("topics delete-records orders --before end", 0, fmt.Sprintf("start offset: 0 -> %d", acknowledged))
 	sh.Await("produce -t orders again", 0)
 }
+
+func TestPartitionsThatDoNotFitAreRefusedWithTheReason(t *testing.T) {
+	t.Parallel()
+	sh := clitest.NewShell(t, brokertest.Start(t, brokertest.Memory(8<<20)).Addr())
+	sh.Expect("topics create orders", 0)
+	for _, line := range []string{"topics create wide -p 1000", "topics alter orders -p 1000"} {
+		sh.Expect(line, 1, "KAFKA_STORAGE_ERROR", "too little free space", "kaas status")
+	}
+	sh.Expect("topics create narrow -p 2", 0)
+}

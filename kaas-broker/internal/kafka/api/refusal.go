@@ -3,9 +3,12 @@ package api
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
 // refusal is an answer that is decided here: a Kafka error with a message of its own for the
@@ -35,6 +38,9 @@ func (h *Handlers) refusalOf(ctx context.Context, subject string, err error) (co
 	switch known := kafkaError(err); {
 	case known == kerr.UnknownServerError || known == kerr.KafkaStorageError:
 		h.Logger.Error().Ctx(ctx).Err(err).Str("subject", subject).Msg("admin request failed")
+		if errors.Is(err, storage.ErrStorageFull) { // Kafka's text would suggest a broken disk.
+			return known.Code, new("A volume has too little free space for this change; see kaas status.")
+		}
 		return plainly(err)
 	case err == error(known): //nolint:errorlint // not wrapped: there is nothing more to say
 		return plainly(err)
