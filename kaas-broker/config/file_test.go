@@ -90,6 +90,18 @@ func TestStorePasswordCannotChange(t *testing.T) {
 	}
 }
 
+func TestTLSListenerWithoutAPasswordGetsNone(t *testing.T) {
+	values := load(t, nil, nil, tlsFiles+"listeners=SAFE://127.0.0.1:9093,OPEN://127.0.0.1:9092\nlistener.security.protocol.map=SAFE:SSL,OPEN:PLAINTEXT").Values
+	for _, key := range []string{"ssl.key.password", "ssl.keystore.password", "ssl.truststore.password"} {
+		if _, _, err := values.CheckChange("listener.name.safe."+key, "new", true); !errors.Is(err, config.ErrNotRunning) {
+			t.Errorf("%s with TLS: %v", key, err)
+		}
+		if _, _, err := values.CheckChange("listener.name.open."+key, "new", true); err != nil {
+			t.Errorf("%s without TLS: %v", key, err)
+		}
+	}
+}
+
 func TestValuesThatResembleASecretSetting(t *testing.T) {
 	for _, text := range []string{
 		"sasl.jaas.config=m required \\\n  ssl.truststore.password=\"a\" oauth.client.secret=\"b\";",

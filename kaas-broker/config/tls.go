@@ -125,7 +125,9 @@ func (v Values) replacesStorePassword(name, text string) bool {
 		return false
 	}
 	started := cmp.Or(v.given[name].Text(), v.given[base].Text())
-	return started != "" && subtle.ConstantTimeCompare([]byte(started), []byte(text)) == 0
+	listener := strings.TrimSuffix(strings.TrimPrefix(name, listenerPrefix), "."+base)
+	hasStore := started != "" || v.builder().protocols()[strings.ToUpper(listener)].encrypted()
+	return hasStore && subtle.ConstantTimeCompare([]byte(started), []byte(text)) == 0
 }
 
 // clientAuth is whether the listener asks for certificates. Where clients authenticate by SASL only
