@@ -114,7 +114,7 @@ var ownKeys = append([]Key{
 	served(keyStatusPage, configdef.TypeBoolean, "true", static, nil,
 		"Serves a read-only status page at / on the health address. Without authentication, it shows the names of topics and groups, the settings of topics and the members of groups."),
 	served(keyMaxOffsetSeries, configdef.TypeInt, "20000", static, configdef.AtLeast(0),
-		"Number of committed offsets, and of partitions without one, that this broker exports as metrics, for consumer lag. Active groups come first. The value 0 exports none."),
+		"Number of committed offsets, and of partitions without one, that this broker exports as metrics, for consumer lag. Active groups come first, and a group that does not fit is left out whole. The value 0 exports none."),
 	served(keyDebugProfiles, configdef.TypeBoolean, "false", static, nil,
 		"Serves CPU and memory profiles under /debug/pprof/ on the health address."),
 	served(keyAuditPurges, configdef.TypeBoolean, "true", static, nil,
