@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.27.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270110095302-6530ba773358
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270110095302-6530ba773358
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270110100917-27c9d5e195cd
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270110100917-27c9d5e195cd
 )
 
 require (
