@@ -71,8 +71,7 @@ func nfsJobs() []job {
 		return after(prepare(".cache/clients/java/.complete .cache/kafka-tools/4.3.1/.complete")+"scripts/dependencies.sh restic=restic", j)
 	}
 	// Without KVM, the brokers of two rigs miss their heartbeats on two cores, even before they get a load.
-	loaded := func(name string, minutes int, tests string) job {
-		j := long(name, minutes, tests)
+	alone := func(j job) job {
 		j.alone = true
 		return j
 	}
@@ -92,15 +91,15 @@ func nfsJobs() []job {
 		again("old-client", 12, core, "KAAS_NFS_KERNEL=6.12 KAAS_NFS_SERVER_KERNEL=newest"),
 		again("ganesha-takeovers", 12, `AcknowledgedChange.*|Takeovers`, "KAAS_NFS_SERVER=ganesha"),
 		onRig("old-ganesha", 3, `OldGanesha`, "KAAS_NFS_CLIENTS=2 KAAS_NFS_SERVER=ganesha KAAS_NFS_BACKPORTS=0"),
-		onRig("ceph-evictions", 20, `.*Ceph.*`, "KAAS_NFS_CLIENTS=2 KAAS_NFS_SERVER=ceph"),
-		onRig("cluster-faults", 15, `Cluster`, ""),
+		onRig("ceph-evictions", 10, `.*Ceph.*`, "KAAS_NFS_CLIENTS=2 KAAS_NFS_SERVER=ceph"),
+		alone(onRig("cluster-faults", 27, `Cluster`, "")),
 		onRig("broker-faults", 12, `Broker`, ""),
 		onRig("mutations", 8, `MutationsAreFound`, "KAAS_NFS_CLIENTS=2"),
-		loaded("compaction", 15, `RetentionAndCompaction|CompactionWithLimitedBandwidth`),
-		loaded("drill", 6, `Drill.*`),
-		long("delegations", 20, `.*Delegat.*|Parameter.*|WronglyTrustedKernel|TrialsFindACachedCheck`),
+		alone(long("compaction", 15, `RetentionAndCompaction|CompactionWithLimitedBandwidth`)),
+		alone(long("drill", 6, `Drill.*`)),
+		long("delegations", 12, `.*Delegat.*|Parameter.*|WronglyTrustedKernel|TrialsFindACachedCheck`),
 		long("takeovers", 22, `Takeovers|DeadLeader|SoftRevalidation|PowerCut.*|AcknowledgedChange.*|Check.*`),
-		loaded("volumes", 14, `Backup|Volumes|FullExport|Substrate`),
+		alone(long("volumes", 14, `Backup|Volumes|FullExport|Substrate`)),
 		long("others", 14, `.*`),
 	}
 }
@@ -258,8 +257,9 @@ func unitJobs() []job {
 		unit("schedules", 15, `^kaas-storage/internal/interleaving`),
 		unit("broker", 18, `^kaas-broker`),
 		unit("others", 10, `^kaas-`),
-		// FuzzAppendMirrored tries only about a hundred inputs a second.
+		// FuzzAppendMirrored and FuzzReplies try only about a hundred inputs a second.
 		fuzz("engine", 10, `^kaas-storage/internal/enginetest`, 30_000),
+		fuzz("mirror", 6, `^kaas-broker/internal/leader/mirror/fetcher`, 30_000),
 		fuzz("storage", 6, `^kaas-storage`, 100_000),
 		fuzz("broker", 12, `^kaas-(broker|k8s|controller)`, 100_000),
 		fuzz("others", 12, `^kaas-`, 100_000),
