@@ -6,12 +6,12 @@ require (
 	connectrpc.com/connect v1.21.1
 	github.com/agnivade/levenshtein v1.2.2
 	github.com/google/uuid v1.6.0
-	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270110100917-27c9d5e195cd
+	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270110121844-d91de267d210
 	github.com/pavlo-v-chernykh/keystore-go/v4 v4.6.1
 	github.com/rs/zerolog v1.36.0
 	github.com/spf13/cobra v1.10.2

@@ -6,15 +6,15 @@ require (
 	connectrpc.com/connect v1.21.1
 	connectrpc.com/grpcreflect v1.3.1
 	github.com/google/uuid v1.6.0
-	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270110100917-27c9d5e195cd
+	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270110121844-d91de267d210
 	github.com/rs/zerolog v1.36.0
 	google.golang.org/protobuf v1.36.12
 )
 
 require (
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270110100917-27c9d5e195cd // indirect
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270110121844-d91de267d210 // indirect
 	github.com/klauspost/compress v1.21.1 // indirect
 	github.com/mattn/go-colorable v0.1.16 // indirect
 	github.com/mattn/go-isatty v0.0.20 // indirect

@@ -5,10 +5,10 @@ go 1.27.0
 require (
 	github.com/go-logr/logr v1.4.4
 	github.com/google/uuid v1.6.0
-	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270110100917-27c9d5e195cd
+	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270110121844-d91de267d210
 	github.com/rs/zerolog v1.36.0
 	go.opentelemetry.io/otel v1.48.0
 	go.opentelemetry.io/otel/metric v1.48.0
@@ -42,7 +42,7 @@ require (
 	github.com/go-openapi/swag/yamlutils v0.28.0 // indirect
 	github.com/google/gnostic-models v0.7.0 // indirect
 	github.com/json-iterator/go v1.1.12 // indirect
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270110100917-27c9d5e195cd // indirect
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270110121844-d91de267d210 // indirect
 	github.com/klauspost/compress v1.21.1 // indirect
 	github.com/mattn/go-colorable v0.1.16 // indirect
 	github.com/mattn/go-isatty v0.0.20 // indirect

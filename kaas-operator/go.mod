@@ -4,9 +4,9 @@ go 1.27.0
 
 require (
 	github.com/go-logr/logr v1.4.4
-	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-telemetry v0.0.0-20270110100917-27c9d5e195cd
+	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-telemetry v0.0.0-20270110121844-d91de267d210
 	github.com/rs/zerolog v1.36.0
 	go.opentelemetry.io/otel v1.48.0
 	go.opentelemetry.io/otel/trace v1.48.0

@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-protocol
 go 1.27.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270110100917-27c9d5e195cd
+	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270110121844-d91de267d210
 	github.com/rs/zerolog v1.36.0
 	github.com/twmb/franz-go/pkg/kmsg v1.15.3
 	go.opentelemetry.io/otel v1.48.0

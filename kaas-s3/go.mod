@@ -9,7 +9,7 @@ require (
 	github.com/aws/aws-sdk-go-v2/feature/ec2/imds v1.20.24
 	github.com/aws/aws-sdk-go-v2/service/s3 v1.119.10
 	github.com/aws/smithy-go v1.35.1
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270110100917-27c9d5e195cd
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270110121844-d91de267d210
 )
 
 require (

@@ -4,7 +4,7 @@ go 1.27.0
 
 require (
 	github.com/google/uuid v1.6.0
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270110100917-27c9d5e195cd
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270110121844-d91de267d210
 	github.com/rs/zerolog v1.36.0
 	go.opentelemetry.io/otel v1.48.0
 	go.opentelemetry.io/otel/metric v1.48.0

@@ -5,15 +5,15 @@ go 1.27.0
 require (
 	github.com/IBM/sarama v1.63.0
 	github.com/google/uuid v1.6.0
-	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-s3 v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270110100917-27c9d5e195cd
+	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-s3 v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270110121844-d91de267d210
 	github.com/prometheus/otlptranslator v1.0.0
 	github.com/rcrowley/go-metrics v0.0.0-20250401214520-65e299d6c5c9
 	github.com/rs/zerolog v1.36.0

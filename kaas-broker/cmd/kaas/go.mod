@@ -3,14 +3,14 @@ module github.com/kaas-rs/kaas/kaas-broker/cmd/kaas
 go 1.27.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-k8s v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-s3 v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270110100917-27c9d5e195cd
-	github.com/kaas-rs/kaas/kaas-telemetry v0.0.0-20270110100917-27c9d5e195cd
+	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-k8s v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-s3 v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270110121844-d91de267d210
+	github.com/kaas-rs/kaas/kaas-telemetry v0.0.0-20270110121844-d91de267d210
 	github.com/rs/zerolog v1.36.0
 	github.com/twmb/franz-go v1.22.6
 	github.com/twmb/franz-go/pkg/kmsg v1.15.3
@@ -73,9 +73,9 @@ require (
 	github.com/grpc-ecosystem/grpc-gateway/v2 v2.34.0 // indirect
 	github.com/inconshreveable/mousetrap v1.1.0 // indirect
 	github.com/json-iterator/go v1.1.12 // indirect
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270110100917-27c9d5e195cd // indirect
-	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20270110100917-27c9d5e195cd // indirect
-	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20270110100917-27c9d5e195cd // indirect
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270110121844-d91de267d210 // indirect
+	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20270110121844-d91de267d210 // indirect
+	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20270110121844-d91de267d210 // indirect
 	github.com/klauspost/compress v1.21.1 // indirect
 	github.com/mattn/go-colorable v0.1.16 // indirect
 	github.com/mattn/go-isatty v0.0.20 // indirect

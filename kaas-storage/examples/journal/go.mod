@@ -2,11 +2,11 @@ module github.com/kaas-rs/kaas/kaas-storage/examples/journal
 
 go 1.27.0
 
-require github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270110100917-27c9d5e195cd
+require github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270110121844-d91de267d210
 
 require (
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270110100917-27c9d5e195cd // indirect
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270110121844-d91de267d210 // indirect
 	github.com/klauspost/compress v1.21.1 // indirect
 	github.com/mattn/go-colorable v0.1.16 // indirect
 	github.com/mattn/go-isatty v0.0.20 // indirect
