@@ -10,8 +10,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/internal/must"
 )
 
-// A burst of garbage that is several times the file's size can exceed the memory limit of a starting broker.
-func TestEncodingAllocatesLittleMoreThanTheFile(t *testing.T) {
+// A buffer that grows line by line would make this six times the file's size.
+func TestEncodingSizesItsBufferOnce(t *testing.T) {
 	a := new(assignment.Assignment).Edit(func(d *assignment.Draft) {
 		for i := range 500 {
 			large := topic(fmt.Sprint("topic-", i), 1)
