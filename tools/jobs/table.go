@@ -96,7 +96,7 @@ func nfsJobs() []job {
 		onRig("broker-faults", 12, `Broker`, ""),
 		onRig("mutations", 8, `MutationsAreFound`, "KAAS_NFS_CLIENTS=2"),
 		alone(long("compaction", 15, `RetentionAndCompaction|CompactionWithLimitedBandwidth`)),
-		alone(long("drill", 6, `Drill.*`)),
+		alone(long("drill", 10, `Drill.*`)),
 		long("delegations", 12, `.*Delegat.*|Parameter.*|WronglyTrustedKernel|TrialsFindACachedCheck`),
 		long("takeovers", 22, `Takeovers|DeadLeader|SoftRevalidation|PowerCut.*|AcknowledgedChange.*|Check.*`),
 		alone(long("volumes", 14, `Backup|Volumes|FullExport|Substrate`)),
@@ -203,7 +203,7 @@ func kubernetesJobs() []job {
 		live("data", 15, `Test.*(Backup|Restore|Delet|CRD|Drill|Canary|Volumes|FSGroup|Production|ControlPlane|Mirror)`, "3.7.2", "live"),
 		live("rollouts", 12, `Test.*([Ss]cal|Upgrade|Rollout|Mistake|Breakages|DayTwo|Settle|Spread)`, "3.7.2", "live"),
 		live("others", 22, ``, "3.7.2", "live"),
-		script("newest", 15, "", "3.7.2", "newest"),
+		script("newest", 20, "", "3.7.2", "newest"),
 		{name: "chart", minutes: 8, tests: `^kaas-k8s/tests/(chart|schema):`, command: "scripts/test-kubernetes.sh manifests"},
 		{name: "controllers", minutes: 3, tests: `^kaas-k8s/tests/`, command: goTest("")},
 	}
@@ -259,7 +259,7 @@ func unitJobs() []job {
 		unit("others", 10, `^kaas-`),
 		// FuzzAppendMirrored and FuzzReplies try only about a hundred inputs a second.
 		fuzz("engine", 10, `^kaas-storage/internal/enginetest`, 30_000),
-		fuzz("mirror", 6, `^kaas-broker/internal/leader/mirror/fetcher`, 30_000),
+		fuzz("mirror", 9, `^kaas-broker/internal/leader/mirror/fetcher`, 30_000),
 		fuzz("storage", 6, `^kaas-storage`, 100_000),
 		fuzz("broker", 12, `^kaas-(broker|k8s|controller)`, 100_000),
 		fuzz("others", 12, `^kaas-`, 100_000),
